@@ -68,20 +68,10 @@ def _use_kubeconfig(name: str) -> None:
 
 
 async def connect() -> ConsoleApi:
-    """Create the backend; its libraries are imported in a thread, so that the screen stays responsive."""
-    import asyncio
+    """Open the backend; called after the first paint."""
+    from core.opening import open_for_console
 
-    from core.kube.client.lazy_imports import load_aiohttp
-
-    # Load in parallel: reading certificates, a third of the time, releases the GIL.
-    asyncio.get_running_loop().run_in_executor(None, load_aiohttp)
-    return await asyncio.to_thread(_backend)
-
-
-def _backend() -> ConsoleApi:
-    from core.backend import Backend
-
-    return Backend()
+    return await open_for_console()
 
 
 async def _after_first_view(backend: ConsoleApi) -> None:

@@ -1,1 +1,5 @@
-"""The interface between front ends and the backend: plain data and protocols, without any I/O."""
+"""The interface between front ends and the backend: protocols, and the data that they exchange.
+
+It is all that `core.cli` and `tui` know of the backend, so nothing here may talk to the database, a machine or a
+cluster.
+"""

@@ -1,51 +1,55 @@
-"""The interface of the backend to front ends; `core.backend.Backend` implements it."""
+"""The interface of the backend to front ends; `core.opening` opens an implementation of it.
+
+No call runs an SQL statement on the caller's event loop, or blocks it while waiting for the database:
+
+- The parts of `core.api.home` run on a thread of the backend, with an event loop of its own. So do the steps of plans
+  and runs, and the callbacks that a call is given. Their few synchronous methods do not use the database.
+- The parts of `core.api.live` run on the caller's loop, and await that thread for records and machines.
+
+While another process holds the database's write lock, the backend's thread can stall for up to 15 s, and with it every
+call that awaits it. Small files, such as settings and kubeconfigs, are still read on the caller's loop, and a part is
+imported on the thread that first uses it. A cancelled call returns after its clean-up has finished.
+
+Errors are raised as `core.support.errors.Trouble` with a message for the user.
+"""
 
 from __future__ import annotations
 
-import builtins
-from collections.abc import AsyncIterator, Sequence
 from typing import TYPE_CHECKING, Protocol
 
-from core.api.home.documents import DocumentsApi
-from core.api.home.guards import GuardsApi
-from core.api.home.runs import RunsApi
-from core.api.live.changes import ChangesApi
-from core.api.live.clusters import LiveApi, TablesApi
-from core.api.live.comparison import ComparisonApi
-from core.api.live.contexts import ContextsApi
-from core.api.live.debugging import DebuggingApi
-from core.api.live.diagnosis import DiagnosisApi
-from core.api.live.incidents import IncidentsApi
-from core.api.live.releases import ReleasesApi
-from core.api.live.search import SearchApi
-from core.api.logs import LogRecord
-from core.api.status import EndpointStatus, EnvironmentStatus
-
 if TYPE_CHECKING:
-    from core.model.catalogue.composition import AdditionRequest
-    from core.model.catalogue.entry import Entry
+    from core.api.home.applications import ApplicationsApi, HostLogsApi
+    from core.api.home.artifacts import ArtifactsApi
+    from core.api.home.backups import RestoresApi, TransferApi
+    from core.api.home.catalogue import CatalogueApi
+    from core.api.home.documents import DocumentsApi
+    from core.api.home.environments import EnvironmentsApi
+    from core.api.home.foreground import ForegroundApi
+    from core.api.home.guards import GuardsApi
+    from core.api.home.journal import JournalApi
+    from core.api.home.kubeconfigs import KubeconfigsApi
+    from core.api.home.machines import MachinesApi
+    from core.api.home.maintenance import MaintenanceApi
+    from core.api.home.orphans import OrphansApi
+    from core.api.home.plans import PlansApi
+    from core.api.home.runs import RunsApi
+    from core.api.home.trash import TrashApi
+    from core.api.home.versions import VersionsApi
+    from core.api.live.changes import ChangesApi
+    from core.api.live.clusters import LiveApi, TablesApi
+    from core.api.live.comparison import ComparisonApi
+    from core.api.live.contexts import ContextsApi
+    from core.api.live.debugging import DebuggingApi
+    from core.api.live.diagnosis import DiagnosisApi
+    from core.api.live.incidents import IncidentsApi
+    from core.api.live.releases import ReleasesApi
+    from core.api.live.search import SearchApi
 
 
 class ConsoleApi(Protocol):
-    """The backend by subject; every method may be called from the event loop and none blocks it.
+    """The parts of the backend that the console uses."""
 
-    Errors are raised as `core.support.errors.Trouble` with a message for the user.
-    """
-
-    @property
-    def environments(self) -> EnvironmentsApi: ...
-
-    @property
-    def applications(self) -> ApplicationsApi: ...
-
-    @property
-    def documents(self) -> DocumentsApi: ...
-
-    @property
-    def catalogue(self) -> CatalogueApi: ...
-
-    @property
-    def runs(self) -> RunsApi: ...
+    # These need only an API server.
 
     @property
     def tables(self) -> TablesApi: ...
@@ -55,9 +59,6 @@ class ConsoleApi(Protocol):
 
     @property
     def contexts(self) -> ContextsApi: ...
-
-    @property
-    def guards(self) -> GuardsApi: ...
 
     @property
     def search(self) -> SearchApi: ...
@@ -80,6 +81,32 @@ class ConsoleApi(Protocol):
     @property
     def diagnosis(self) -> DiagnosisApi: ...
 
+    # These need the home: its database, its keys, or SSH.
+
+    @property
+    def environments(self) -> EnvironmentsApi: ...
+
+    @property
+    def documents(self) -> DocumentsApi: ...
+
+    @property
+    def catalogue(self) -> CatalogueApi: ...
+
+    @property
+    def runs(self) -> RunsApi: ...
+
+    @property
+    def guards(self) -> GuardsApi: ...
+
+    @property
+    def journal(self) -> JournalApi: ...
+
+    @property
+    def machines(self) -> MachinesApi: ...
+
+    @property
+    def applications(self) -> HostLogsApi: ...
+
     async def finish_opening(self) -> None:
         """Do what the first view does not need: import the other parts, and clean up after killed consoles."""
         ...
@@ -89,60 +116,38 @@ class ConsoleApi(Protocol):
         ...
 
 
-class EnvironmentsApi(Protocol):
-    """Environments and their status."""
+class BackendApi(ConsoleApi, Protocol):
+    """The whole backend: the console's parts, and those that only commands use, all of which need the home."""
 
-    async def list(self) -> builtins.list[EnvironmentStatus]:
-        """Every environment from the database alone, with components but without live facts."""
-        ...
+    @property
+    def applications(self) -> ApplicationsApi: ...
 
-    async def status(self, environment: str) -> EnvironmentStatus:
-        """An environment with live facts from its machines and clusters."""
-        ...
+    @property
+    def plans(self) -> PlansApi: ...
 
-    async def endpoints(self, environment: str) -> builtins.list[EndpointStatus]:
-        """The endpoints of its applications."""
-        ...
+    @property
+    def foreground(self) -> ForegroundApi: ...
 
-    def changes(self, environment: str) -> AsyncIterator[EnvironmentStatus]:
-        """A new status after each change, for as long as the caller iterates."""
-        ...
+    @property
+    def maintenance(self) -> MaintenanceApi: ...
 
-    def refresh(self) -> None:
-        """Send a new status to every iterator of `changes` now."""
-        ...
+    @property
+    def transfer(self) -> TransferApi: ...
 
+    @property
+    def restores(self) -> RestoresApi: ...
 
-class ApplicationsApi(Protocol):
-    """Applications on Docker hosts; `live` covers those of clusters."""
+    @property
+    def trash(self) -> TrashApi: ...
 
-    def host_logs(
-        self, environment: str, host: str, application: str, *, since: float | None = None, tail: int | None = None
-    ) -> AsyncIterator[Sequence[LogRecord]]:
-        """The log of an application of a Docker host ("" for all), in batches ordered by time; then follows new lines.
+    @property
+    def kubeconfigs(self) -> KubeconfigsApi: ...
 
-        `since` and `tail` are as in `LogQuery`. In the records, the host takes the place of the cluster and the
-        application that of the pod.
-        """
-        ...
+    @property
+    def artifacts(self) -> ArtifactsApi: ...
 
+    @property
+    def orphans(self) -> OrphansApi: ...
 
-class CatalogueApi(Protocol):
-    """The catalogue of applications."""
-
-    def entries(self, category: str | None = None, tag: str | None = None, text: str | None = None) -> list[Entry]:
-        """The matching entries, sorted by category and title; the first call reads the files of the catalogue."""
-        ...
-
-    def troubles(self) -> list[str]:
-        """A message for each part of the catalogue that could not be read."""
-        ...
-
-    async def add(self, environment: str, order: AdditionRequest) -> str:
-        """Add an entry to an environment's draft; returns a message for the user.
-
-        Raises:
-            Refusal: the entry cannot be added to this environment.
-            DocumentError: a parameter is missing or invalid, or a name is already in use.
-        """
-        ...
+    @property
+    def versions(self) -> VersionsApi: ...

@@ -1,28 +1,40 @@
-"""What the console and the command line ask: one object, whose parts each answer for one subject."""
+"""The implementation of `core.api` on a local home: one object with a part for each subject.
+
+It prints nothing and asks nothing except through the callbacks that it is given.
+"""
 
 from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
-from functools import cached_property
-from typing import TYPE_CHECKING
+from functools import cached_property, partial
+from typing import TYPE_CHECKING, TypeVar
 
+from core.backend.guards import Guards
+from core.backend.own_contexts import equivalent_clusters
+from core.backend.worker import Worker
 from core.kube.client.contexts import ContextFiles
 from core.operations.changes.table_recorder import TableWitness
-from core.operations.connections import Connections
+from core.operations.connections import ClusterConnections, Connections
 from core.operations.contexts import ContextConnections, UserContexts
-from core.operations.guards import Guards
 from core.operations.tables import LiveTables
 from core.store.store import Store
 from core.support.errors import Trouble
 
 if TYPE_CHECKING:
+    from core.api.home.prompts import Prompts
     from core.backend.access.clusters import Clusters
+    from core.backend.access.environment_access import EnvironmentAccess
+    from core.backend.access.kubeconfigs import Kubeconfigs
     from core.backend.applications import Applications
     from core.backend.documents.catalogue import Catalogue
     from core.backend.documents.drafts import Documents
     from core.backend.environments import Environments
+    from core.backend.journal import Journal
+    from core.backend.machines.service import Machines
+    from core.backend.maintenance.artifacts import ArtifactFiles
+    from core.backend.maintenance.orphans import Orphans
     from core.backend.maintenance.restores import Restores
     from core.backend.maintenance.transfer import Transfer
     from core.backend.maintenance.trash import TrashBin
@@ -31,6 +43,7 @@ if TYPE_CHECKING:
     from core.backend.records import Records
     from core.backend.runs.background import Runs
     from core.backend.runs.foreground import ForegroundRuns
+    from core.backend.runs.plans import Plans
     from core.operations.changes.timeline import Changes
     from core.operations.comparison import Comparison
     from core.operations.debugging.containers import Debugging
@@ -39,213 +52,266 @@ if TYPE_CHECKING:
     from core.operations.releases.revisions import Releases
     from core.operations.search import Search
     from core.operations.service import Live
-    from core.operations.stored_connections import StoredConnections
 
 __all__ = ["Backend"]
 
+Part = TypeVar("Part")
+
 
 class Backend:
-    """Implements `BackendApi`; opened with `Backend.open`, it closes what it opened.
+    """Implements `BackendApi`; a part is imported on first use, so that live views do not wait for the others.
 
-    A part is imported when it is first used, so that viewing live clusters does not wait for the others.
+    The parts that use the store run on `worker`, or without one on the loop that calls them. `prompts` are given if a
+    user can be asked. `connections` replaces the connections to the clusters of environments and contexts.
     """
 
-    def __init__(self, store: Store | None = None) -> None:
+    def __init__(
+        self,
+        store: Store | None = None,
+        *,
+        worker: Worker | None = None,
+        prompts: Prompts | None = None,
+        connections: ClusterConnections | None = None,
+    ) -> None:
         self.store = store or Store()
+        self._worker = worker
+        self._prompts = prompts
         files = ContextFiles()
         contexts = ContextConnections(files)
-        self.guards = Guards(self.store, files)
-        self.connections = Connections(self._open_stored, contexts)
-        self.contexts = UserContexts(contexts, self.store.home)
+        self.guards = self._hosted(Guards(self.store, files))
+        self.connections = connections or Connections(self._open_stored, contexts)
+        self.contexts = UserContexts(contexts, partial(equivalent_clusters, self.store.home))
         self._witness = TableWitness(self.store.home)
         self.tables = LiveTables(self.connections, self._witness.note)
 
-    def _open_stored(self) -> StoredConnections:
-        from core.operations.stored_connections import StoredConnections
+    @classmethod
+    @asynccontextmanager
+    async def open(cls, caller: str | None = None, prompts: Prompts | None = None) -> AsyncIterator[Backend]:
+        """A backend with a worker on the home directory; `caller` defaults to the user of this process."""
+        store = await asyncio.to_thread(_open_store, caller)
+        try:
+            backend = cls(store, worker=Worker(), prompts=prompts)
+            try:
+                yield backend
+            finally:
+                await backend.close()
+        finally:
+            await asyncio.to_thread(store.close)
 
-        return StoredConnections(self.store)
+    async def finish_opening(self) -> None:
+        """Import the parts that the console uses, so that no key waits for them, and remove leftover debug pods."""
+        await asyncio.to_thread(self._import_parts)
+        self.debugging.begin_cleaning()
+
+    async def close(self) -> None:
+        """End the port-forwards, save what tables saw, close every connection, and stop the worker."""
+        try:
+            await self._witness.close()
+            if "changes" in vars(self):
+                await self.changes.close()
+            await (self.live if "live" in vars(self) else self.connections).close()
+            if "_access" in vars(self):
+                await self._access.close()
+        finally:
+            if self._worker is not None:
+                await self._worker.close()
+
+    # The parts that need only an API server; they run on the caller's loop.
 
     @cached_property
     def live(self) -> Live:
-        """Live objects: what can be seen and done."""
         from core.operations.service import Live
 
-        return Live(self.store, self.connections, self.guards)
-
-    @cached_property
-    def records(self) -> Records:
-        """What all parts share: the store, the journal, and what is looked up in them."""
-        from core.backend.records import Records
-
-        return Records(self.store)
-
-    @cached_property
-    def environments(self) -> Environments:
-        """What there is, and how it is doing."""
-        from core.backend.environments import Environments
-
-        return Environments(self.records)
-
-    @cached_property
-    def applications(self) -> Applications:
-        """The logs of applications, and what they use."""
-        from core.backend.applications import Applications
-
-        return Applications(self.records)
-
-    @cached_property
-    def clusters(self) -> Clusters:
-        """Ways to clusters for other programs."""
-        from core.backend.access.clusters import Clusters
-
-        return Clusters(self.records)
-
-    @cached_property
-    def documents(self) -> Documents:
-        """Documents and drafts."""
-        from core.backend.documents.drafts import Documents
-
-        return Documents(self.records)
-
-    @cached_property
-    def catalogue(self) -> Catalogue:
-        """Applications known by name."""
-        from core.backend.documents.catalogue import Catalogue
-
-        return Catalogue(self.records, self.documents)
-
-    @cached_property
-    def runs(self) -> Runs:
-        """Plans, background runs, and the history."""
-        from core.backend.runs.background import Runs
-
-        return Runs(self.records, self.documents)
+        return Live(self.connections, self.journal, self.guards, self.machines)
 
     @cached_property
     def search(self) -> Search:
-        """Finds objects of all kinds."""
         from core.operations.search import Search
 
         return Search(self.connections)
 
     @cached_property
     def comparison(self) -> Comparison:
-        """Compares objects and namespaces."""
         from core.operations.comparison import Comparison
 
         return Comparison(self.connections)
 
     @cached_property
     def changes(self) -> Changes:
-        """What changed in clusters lately."""
         from core.operations.changes.timeline import Changes
 
-        return Changes(self.store, self.connections)
+        return Changes(self.store.home, self.journal, self.connections)
 
     @cached_property
     def diagnosis(self) -> Diagnoses:
-        """Why live objects are not healthy."""
         from core.operations.diagnosis.explaining import Diagnoses
 
-        return Diagnoses(self.connections)
-
-    @cached_property
-    def foreground(self) -> ForegroundRuns:
-        """Runs in this process."""
-        from core.backend.runs.foreground import ForegroundRuns
-
-        return ForegroundRuns(self.records)
-
-    @cached_property
-    def maintenance(self) -> Maintenance:
-        """Regular care, for timers."""
-        from core.backend.maintenance.upkeep import Maintenance
-
-        return Maintenance(self.records, self.foreground)
-
-    @cached_property
-    def restores(self) -> Restores:
-        """The way back to a snapshot."""
-        from core.backend.maintenance.restores import Restores
-
-        return Restores(self.records, self.foreground)
-
-    @cached_property
-    def trash(self) -> TrashBin:
-        """What environments and clusters have left behind."""
-        from core.backend.maintenance.trash import TrashBin
-
-        return TrashBin(self.records)
-
-    @cached_property
-    def transfer(self) -> Transfer:
-        """Environments in files: exports, imports and backups."""
-        from core.backend.maintenance.transfer import Transfer
-
-        return Transfer(self.records)
-
-    @cached_property
-    def debugging(self) -> Debugging:
-        """Debug containers in pods and on nodes."""
-        from core.operations.debugging.containers import Debugging
-        from core.operations.debugging.debug_pods import DebugPods
-        from core.operations.journal import Journal
-
-        return Debugging(self.connections, Journal(self.store), DebugPods(self.store.home), self.live.check_allowed)
+        return Diagnoses(self.connections, self.machines)
 
     @cached_property
     def incidents(self) -> Incidents:
-        """Incident reports without secrets."""
         from core.operations.diagnosis.incidents import Incidents
 
         return Incidents(self.connections, self.diagnosis)
 
     @cached_property
     def releases(self) -> Releases:
-        """Helm releases, and what manages an object."""
-        from core.operations.journal import Journal
         from core.operations.releases.revisions import Releases
 
-        return Releases(self.connections, Journal(self.store))
+        return Releases(self.connections, self.journal)
+
+    @cached_property
+    def debugging(self) -> Debugging:
+        from core.operations.debugging.containers import Debugging
+        from core.operations.debugging.debug_pods import DebugPods
+
+        return Debugging(self.connections, self.journal, DebugPods(self.store.home), self.live.check_allowed)
+
+    # The parts that need the home; they run on the worker.
+
+    @cached_property
+    def environments(self) -> Environments:
+        from core.backend.environments import Environments
+
+        return self._hosted(Environments(self.records))
+
+    @cached_property
+    def applications(self) -> Applications:
+        from core.backend.applications import Applications
+
+        return self._hosted(Applications(self.records))
+
+    @cached_property
+    def documents(self) -> Documents:
+        from core.backend.documents.drafts import Documents
+
+        return self._hosted(Documents(self.records))
+
+    @cached_property
+    def catalogue(self) -> Catalogue:
+        from core.backend.documents.catalogue import Catalogue
+
+        return self._hosted(Catalogue(self.records, self.documents))
+
+    @cached_property
+    def runs(self) -> Runs:
+        from core.backend.runs.background import Runs
+
+        return self._hosted(Runs(self.records, self.documents))
+
+    @cached_property
+    def plans(self) -> Plans:
+        from core.backend.runs.plans import Plans
+
+        return self._hosted(Plans(self.records))
+
+    @cached_property
+    def foreground(self) -> ForegroundRuns:
+        from core.backend.runs.foreground import ForegroundRuns
+
+        return self._hosted(ForegroundRuns(self.records))
+
+    @cached_property
+    def journal(self) -> Journal:
+        from core.backend.journal import Journal
+
+        return self._hosted(Journal(self.store))
+
+    @cached_property
+    def machines(self) -> Machines:
+        from core.backend.machines.service import Machines
+
+        return self._hosted(Machines(self.store, self._access))
+
+    @cached_property
+    def kubeconfigs(self) -> Kubeconfigs:
+        from core.backend.access.kubeconfigs import Kubeconfigs
+
+        return self._hosted(Kubeconfigs(self.records))
+
+    @cached_property
+    def maintenance(self) -> Maintenance:
+        from core.backend.maintenance.upkeep import Maintenance
+
+        return self._hosted(Maintenance(self.records, self.foreground))
+
+    @cached_property
+    def restores(self) -> Restores:
+        from core.backend.maintenance.restores import Restores
+
+        return self._hosted(Restores(self.records, self.foreground))
+
+    @cached_property
+    def transfer(self) -> Transfer:
+        from core.backend.maintenance.transfer import Transfer
+
+        return self._hosted(Transfer(self.records))
+
+    @cached_property
+    def trash(self) -> TrashBin:
+        from core.backend.maintenance.trash import TrashBin
+
+        return self._hosted(TrashBin(self.records))
+
+    @cached_property
+    def artifacts(self) -> ArtifactFiles:
+        from core.backend.maintenance.artifacts import ArtifactFiles
+
+        return self._hosted(ArtifactFiles(self.records))
+
+    @cached_property
+    def orphans(self) -> Orphans:
+        from core.backend.maintenance.orphans import Orphans
+
+        return self._hosted(Orphans(self.store))
 
     @cached_property
     def versions(self) -> Versions:
-        """Versions of software: known, installed, and offered."""
         from core.backend.maintenance.versions import Versions
 
-        return Versions(self.records)
+        return self._hosted(Versions(self.records))
 
-    async def close(self) -> None:
-        """End the port-forwards, keep what tables saw, and close every connection."""
-        await self._witness.close()
-        if "changes" in vars(self):
-            self.changes.close()
-        await (self.live if "live" in vars(self) else self.connections).close()
+    @cached_property
+    def _access(self) -> EnvironmentAccess:
+        from core.backend.access.environment_access import EnvironmentAccess
 
-    async def finish_opening(self) -> None:
-        """Import the parts that the console uses, so that no key waits for them, and remove forgotten debug pods."""
-        await asyncio.to_thread(self._import_parts)
-        self.debugging.begin_cleaning()
+        return self._hosted(EnvironmentAccess(self.store))
+
+    # Not part of `BackendApi`.
+
+    @cached_property
+    def records(self) -> Records:
+        from core.backend.records import Records
+
+        return Records(self.store, self._prompts)
+
+    @cached_property
+    def clusters(self) -> Clusters:
+        from core.backend.access.clusters import Clusters
+
+        return Clusters(self.records)
+
+    def _hosted(self, part: Part) -> Part:
+        return part if self._worker is None else self._worker.host(part)
+
+    def _open_stored(self) -> ClusterConnections:
+        from core.backend.access.stored_connections import StoredConnections
+
+        return StoredConnections(self._access)
 
     def _import_parts(self) -> None:
         for name in ("live", "environments", "runs", "documents", "catalogue", "debugging"):
             getattr(self, name)
 
-    @classmethod
-    @asynccontextmanager
-    async def open(cls) -> AsyncIterator[Backend]:
-        """A backend on the home directory's database."""
-        with Store() as store:
-            _expire_trash(store)
-            backend = cls(store)
-            try:
-                yield backend
-            finally:
-                await backend.close()
+
+def _open_store(caller: str | None) -> Store:
+    store = Store(caller=caller)
+    _expire_trash(store)
+    return store
 
 
 def _expire_trash(store: Store) -> None:
-    """Whatever command comes next deletes what has had its time; if that fails, `gondolier trash` says why."""
+    """Every command deletes the expired entries of the trash; if that fails, `gondolier trash` says why."""
     if (store.home / "trash").exists():
         from core.store.trash import Trash
 

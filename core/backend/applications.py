@@ -20,7 +20,7 @@ from core.support.errors import Refusal
 
 
 class Applications:
-    """Implements `ApplicationsApi`, and what the command line asks beside it."""
+    """Implements `ApplicationsApi`."""
 
     def __init__(self, records: Records) -> None:
         self._records = records

@@ -2,22 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Iterator, Sequence
+from collections.abc import AsyncIterator, Collection, Iterator
 from contextlib import asynccontextmanager, contextmanager
 from dataclasses import replace
 
 from core.actions import Action, Selection, action, guardrails
+from core.api.home.prompts import Prompts
 from core.api.status import EnvironmentStatus
+from core.backend.guards import READ_ONLY, read_guardrails
+from core.backend.journal import Journal
 from core.engine.lock import mark_interrupted
-from core.engine.step import Loss
-from core.environment.access.logins import Ask, unlock_keys
+from core.environment.access.logins import unlock_keys
 from core.environment.context import EnvironmentContext
 from core.environment.status.summary import declared_status
 from core.model.environment import Environment
 from core.model.ports.connections import ApplicationHost, application_hosts
 from core.model.schema.machine_names import machines
-from core.operations.guards import READ_ONLY, read_guardrails
-from core.operations.journal import Journal, OpenEntry
+from core.operations.journaling import OpenEntry
 from core.store.documents import parse_stored
 from core.store.drafts import Draft
 from core.store.environments import EnvironmentRecord
@@ -27,15 +28,12 @@ from core.support.errors import NotFound, Refusal, Trouble
 
 
 class Records:
-    """What all parts of the backend share: the store, the journal, and what is looked up in them."""
+    """What all parts of the backend share: the store, the journal, the prompts, and lookups."""
 
-    def __init__(self, store: Store) -> None:
+    def __init__(self, store: Store, prompts: Prompts | None = None) -> None:
         self.store = store
         self.journal = Journal(store)
-        self.ask: Ask | None = None
-        """Asks the user for the passphrases of login keys, where that is possible."""
-        self.ask_losses: Callable[[Sequence[Loss]], Awaitable[Collection[str]]] | None = None
-        """Asks the user to accept losses, where that is possible; returns the names that were typed."""
+        self.prompts = prompts
 
     def record(self, environment: str) -> EnvironmentRecord:
         """The database record of an environment.
@@ -43,12 +41,8 @@ class Records:
         Raises:
             NotFound: there is none of that name.
         """
-        found = self.store.environments.get(environment)
-        if found is None:
-            raise NotFound(f"there is no environment {environment}", fix="`gondolier environments` lists them")
-        if mark_interrupted(self.store, environment):
-            found = self.store.environments.require(environment)
-        return found
+        mark_interrupted(self.store, environment)
+        return self.store.environments.require(environment)
 
     def document_to_deploy(self, environment: str) -> tuple[Environment, str, Draft | None]:
         """The document that a deployment would use: the user's draft, else what is deployed; with its text.
@@ -131,15 +125,20 @@ class Records:
 
     @asynccontextmanager
     async def context(
-        self, environment: Environment, *, removing: bool = False, taken: Collection[str] = ()
+        self,
+        environment: Environment,
+        *,
+        removing: bool = False,
+        take_over: Collection[str] = (),
+        interactive: bool = True,
     ) -> AsyncIterator[EnvironmentContext]:
         """An open environment; `removing` skips the catalogue, which a removal does not need.
 
-        `taken` are the names of machines to take over.
+        `take_over` are names of machines. Unless `interactive`, no passphrase of a login key is asked for.
         """
-        if self.ask is not None:
-            await unlock_keys(environment, self.ask)
-        context = EnvironmentContext(self.store, environment, removing=removing, taken=taken)
+        if self.prompts is not None and interactive:
+            await unlock_keys(environment, self.prompts.secret)
+        context = EnvironmentContext(self.store, environment, removing=removing, taken=take_over)
         try:
             yield context
         finally:

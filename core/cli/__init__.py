@@ -1,1 +1,4 @@
-"""What commands have in common, and groups of commands; `core.cli.main` puts them together."""
+"""The command line: arguments, questions, printing and exit codes.
+
+It knows the backend only through `core.api`, and prints only through `output.py`.
+"""

@@ -21,6 +21,11 @@ def say(text: str = "", *, err: bool = False) -> None:
     print(clean_text(text), file=sys.stderr if err else sys.stdout, flush=True)
 
 
+def print_progress(text: str, level: str = "info") -> None:
+    """Print a line of progress on standard error."""
+    say(text if level == "info" else f"{level}: {text}", err=True)
+
+
 def print_data(text: str) -> None:
     """Print a document, a kubeconfig or a log unchanged, unless a terminal gets it; no line end is added."""
     print(clean_text(text) if sys.stdout.isatty() else text, end="", flush=True)

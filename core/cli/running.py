@@ -14,20 +14,22 @@ import errno
 import json
 import signal
 import sys
-from collections.abc import Awaitable, Callable, Coroutine, Iterable
+from collections.abc import Awaitable, Callable, Iterable
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 import click
 
+from core.api.home.prompts import Prompts
 from core.cli.consent import ask_losses
 from core.cli.output import prompt, say
 from core.cli.prompts import ask_hidden, at_terminal
-from core.support.errors import Refusal, Trouble
+from core.opening import open_for_command
+from core.support.errors import NotFound, Refusal, Trouble
 
 if TYPE_CHECKING:
+    from core.api.backend import BackendApi
     from core.api.home.foreground import Outcome
     from core.api.home.printer import Printer
-    from core.backend import Backend
 
 FAILED, WRONG_USAGE, WRONG_DOCUMENT, REFUSED, NOT_FOUND, CANCELLED = 1, 2, 3, 4, 5, 130
 
@@ -36,16 +38,12 @@ Result = TypeVar("Result")
 json_option = click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 
 
-def run(work: Callable[[Backend], Awaitable[Result]]) -> Result:
+def run(work: Callable[[BackendApi], Awaitable[Result]]) -> Result:
     """Run one command with an open backend; errors become a sentence and an exit code."""
-    from core.backend import Backend
     from core.model.document import DocumentError
-    from core.support.errors import NotFound
 
     async def inside() -> Result:
-        async with Backend.open() as backend:
-            if at_terminal():
-                backend.records.ask, backend.records.ask_losses = ask_hidden, ask_losses
+        async with open_for_command(Prompts(ask_hidden, ask_losses) if at_terminal() else None) as backend:
             return await work(backend)
 
     try:
@@ -59,31 +57,43 @@ def run(work: Callable[[Backend], Awaitable[Result]]) -> Result:
     except Trouble as error:
         stop(FAILED, f"failed: {error}")
     except OSError as error:
-        if isinstance(error, BrokenPipeError) or is_of_output(error):
+        if isinstance(error, BrokenPipeError) or is_output_error(error):
             raise
         stop(FAILED, f"failed: {error}")
     except (KeyboardInterrupt, asyncio.CancelledError):
         stop(CANCELLED, "cancelled")
 
 
-def run_here(start: Callable[[Backend, Printer], Coroutine[Any, Any, Outcome]], out: Printer) -> NoReturn:
-    """Wait for a run and print its report; the first Ctrl-C stops it in an orderly way."""
+def run_foreground(start: Callable[[BackendApi, Printer], Awaitable[Outcome]], printer: Printer) -> NoReturn:
+    """Wait for a run and print its report; the first Ctrl-C stops it gracefully."""
 
-    async def work(backend: Backend) -> Outcome:
-        task = asyncio.ensure_future(start(backend, out))
-        loop = asyncio.get_running_loop()
+    async def work(backend: BackendApi) -> Outcome:
+        task, signals = asyncio.ensure_future(start(backend, printer)), asyncio.Queue[signal.Signals]()
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-            loop.add_signal_handler(number, lambda: backend.foreground.cancel() or task.cancel())
-        outcome = await task
-        out.end(outcome.state, outcome.message, simulated=outcome.simulated)
+            asyncio.get_running_loop().add_signal_handler(number, signals.put_nowait, number)
+        cancelling = asyncio.create_task(_cancel_on_signal(signals, backend, task))
+        try:
+            outcome = await task
+        finally:
+            cancelling.cancel()
+        printer.end(outcome.state, outcome.message, simulated=outcome.simulated)
         return outcome
 
     outcome = run(work)
     sys.exit(0 if outcome.good else CANCELLED if outcome.state == "cancelled" else FAILED)
 
 
+async def _cancel_on_signal(
+    signals: asyncio.Queue[signal.Signals], backend: BackendApi, command: asyncio.Future[Outcome]
+) -> None:
+    """Cancel the run on each signal, or the whole command while no run has started."""
+    while await signals.get():
+        if not await backend.foreground.cancel():
+            command.cancel()
+
+
 def require_name(name: str, question: str, consequences: Iterable[str], untouched: str) -> None:
-    """Show the consequences and ask for a name; without it, end the program with the words in `untouched`."""
+    """Show the consequences and ask for a name; without it, exit with `untouched` as the message."""
     for line in consequences:
         say(line, err=True)
     try:
@@ -94,7 +104,7 @@ def require_name(name: str, question: str, consequences: Iterable[str], untouche
         stop(REFUSED, f"refused: the name does not match; {untouched}")
 
 
-def place_of(target: str) -> tuple[str, str]:
+def split_target(target: str) -> tuple[str, str]:
     """The environment and the component of a command's argument."""
     # Shell completion of names may add a slash.
     environment, slash, component = target.rstrip("/").partition("/")
@@ -110,7 +120,7 @@ def stop(code: int, *lines: str) -> NoReturn:
     sys.exit(code)
 
 
-def is_of_output(error: OSError) -> bool:
+def is_output_error(error: OSError) -> bool:
     """Whether standard output failed because its disk is full or its terminal is gone; other errors name a file."""
     return error.filename is None and error.errno in (errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO)
 

@@ -1,1 +1,4 @@
-"""What former releases offered to programs, under today's implementation; `core.support.legacy_modules` leads here."""
+"""The Python modules that former releases documented, on top of the present ones.
+
+Only `core.support.legacy_modules` refers to them, and nothing new is added here.
+"""

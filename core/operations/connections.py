@@ -1,21 +1,17 @@
-"""The API of a cluster with what is cached for it, and where it comes from."""
+"""The API of a cluster with its caches, and the connections that provide it."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from typing import TYPE_CHECKING, Protocol
+from typing import Protocol
 
 from core.api.objects import ClusterRef, Target
 from core.kube.authorization.reviews import AccessReviews
 from core.kube.client.api import Cluster
 from core.kube.objects.discovery import Kinds
 from core.support.errors import Refusal
-
-if TYPE_CHECKING:
-    from core.machines.ssh.access import Access
-    from core.machines.ssh.connection import Connection
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,17 +24,11 @@ class ClusterClient:
 
 
 class ClusterConnections(Protocol):
-    """Connections to clusters and machines; every method raises `Trouble` if there is none."""
+    """Connections to API servers; every method raises `Trouble` if there is none."""
 
-    def clusters(self) -> Sequence[ClusterRef]: ...
+    async def clusters(self) -> Sequence[ClusterRef]: ...
 
     async def client(self, ref: ClusterRef) -> ClusterClient: ...
-
-    async def machine(self, ref: ClusterRef, name: str) -> Connection: ...
-
-    async def voter(self, ref: ClusterRef) -> Connection: ...
-
-    async def access(self, ref: ClusterRef, name: str) -> Access: ...
 
     async def close(self) -> None: ...
 
@@ -47,7 +37,7 @@ async def client_of(connections: ClusterConnections, target: Target) -> ClusterC
     """The API of the cluster that a target was read from.
 
     Raises:
-        Refusal: its context leads to another cluster now.
+        Refusal: its context points to another cluster now.
     """
     client = await connections.client(target.cluster)
     if target.origin not in ("", client.cluster.origin):
@@ -68,20 +58,11 @@ class Connections:
     def _stored(self) -> ClusterConnections:
         return self._open()
 
-    def clusters(self) -> Sequence[ClusterRef]:
-        return [*self._stored.clusters(), *self._contexts.clusters()]
+    async def clusters(self) -> Sequence[ClusterRef]:
+        return [*await self._stored.clusters(), *await self._contexts.clusters()]
 
     async def client(self, ref: ClusterRef) -> ClusterClient:
         return await self._of(ref).client(ref)
-
-    async def machine(self, ref: ClusterRef, name: str) -> Connection:
-        return await self._of(ref).machine(ref, name)
-
-    async def voter(self, ref: ClusterRef) -> Connection:
-        return await self._of(ref).voter(ref)
-
-    async def access(self, ref: ClusterRef, name: str) -> Access:
-        return await self._of(ref).access(ref, name)
 
     async def close(self) -> None:
         if "_stored" in vars(self):

@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import builtins
-from collections.abc import Sequence
-from pathlib import Path
-from typing import TYPE_CHECKING, NoReturn
+from collections.abc import Callable, Iterable, Mapping, Sequence
 
 import msgspec
 
@@ -21,12 +19,10 @@ from core.kube.objects.discovery import Kinds
 from core.kube.rows import AnyRow
 from core.kube.tables.kinds import NAMESPACE
 from core.operations.connections import ClusterClient
-from core.operations.own_contexts import is_same_login, own_clusters
-from core.support.errors import NotFound, Refusal, Trouble
+from core.support.errors import NotFound, Trouble
 
-if TYPE_CHECKING:
-    from core.machines.ssh.access import Access
-    from core.machines.ssh.connection import Connection
+OwnClusters = Callable[[Iterable[KubeContext]], Mapping[str, ClusterRef]]
+"""Finds the contexts that are the same as a cluster of an environment; returns the clusters by context name."""
 
 
 class _Version(msgspec.Struct, frozen=True, rename="camel"):
@@ -42,7 +38,7 @@ class ContextConnections:
         self._opened: dict[str, list[Cluster]] = {}
         """All clients for the present server of each context; what runs with former credentials goes on."""
 
-    def clusters(self) -> Sequence[ClusterRef]:
+    async def clusters(self) -> Sequence[ClusterRef]:
         """Every context as a cluster."""
         return [ClusterRef.of_context(name) for name in self.files.read().by_name]
 
@@ -96,18 +92,6 @@ class ContextConnections:
         known = self._clients.get(name)
         return known[1].cluster.message if known is not None else ""
 
-    async def machine(self, ref: ClusterRef, name: str) -> Connection:
-        self._refuse(ref)
-
-    async def voter(self, ref: ClusterRef) -> Connection:
-        self._refuse(ref)
-
-    async def access(self, ref: ClusterRef, name: str) -> Access:
-        self._refuse(ref)
-
-    def _refuse(self, ref: ClusterRef) -> NoReturn:
-        raise Refusal(f"{ref} was not created by Gondolier, which therefore cannot log in to its machines")
-
     async def close(self) -> None:
         """Close all connections."""
         opened, self._opened, self._clients = self._opened, {}, {}
@@ -117,9 +101,9 @@ class ContextConnections:
 class UserContexts:
     """Implements `ContextsApi`; a context with the home's own login stands for its environment."""
 
-    def __init__(self, connections: ContextConnections, home: Path) -> None:
+    def __init__(self, connections: ContextConnections, own_clusters: OwnClusters) -> None:
         self._connections = connections
-        self._home = home
+        self._own_clusters = own_clusters
 
     async def list(self) -> Sequence[ContextStatus]:
         statuses = await asyncio.to_thread(self._list)
@@ -141,8 +125,7 @@ class UserContexts:
 
     def _list(self) -> builtins.list[ContextStatus]:
         contexts = self._connections.files.read()
-        own = own_clusters(self._home, contexts.by_name.values())
-        merged = {name: ref for name, ref in own.items() if is_same_login(self._home, contexts.by_name[name], ref)}
+        merged = self._own_clusters(contexts.by_name.values())
         return [
             ContextStatus(
                 context.name,

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import asyncio
 import time
 from collections.abc import AsyncGenerator, AsyncIterator, Mapping, Sequence
-from contextlib import AbstractContextManager, aclosing, asynccontextmanager
+from contextlib import AbstractAsyncContextManager, aclosing, asynccontextmanager
 from dataclasses import replace
 
 from core.actions import action
@@ -14,10 +13,10 @@ from core.api.live.access import AccessRules
 from core.api.live.clusters import Arguments
 from core.api.live.releases import RELEASE
 from core.api.logs import LogQuery, LogRecord
-from core.api.objects import CONTEXT, ClusterRef, Kind, Target
-from core.api.operations import EditConflict, Finished, Forward, JournalEntry, JournalQuery, Progress, Replaced
+from core.api.objects import ClusterRef, Kind, Target
+from core.api.operations import EditConflict, Finished, Forward, Progress, Replaced
 from core.api.status import EndpointStatus
-from core.api.views import EtcdView, GatewayView, Reachability
+from core.api.views import Reachability
 from core.kube.authorization.rules import read_access_rules
 from core.kube.client.api import Cluster
 from core.kube.describe.describing import describe
@@ -33,31 +32,29 @@ from core.kube.tables.kinds import SECRET
 from core.operations.commands import command_line
 from core.operations.connections import ClusterConnections, client_of
 from core.operations.endpoints import reachability
-from core.operations.guards import Guards
 from core.operations.guards.binding import bound_cluster
 from core.operations.guards.checking import ActionCheck
-from core.operations.journal import Journal, OpenEntry
+from core.operations.home import GuardState, JournalWriter, NodeAccess
+from core.operations.journaling import OpenEntry, entry_for, recording
 from core.operations.log_groups import log_groups
-from core.operations.machines import ssh_command, unit_log
 from core.operations.performing.runner import OperationRunner
 from core.operations.releases.managers import managing_objects
 from core.operations.tables import LiveTables
-from core.store.store import Store
 from core.support.errors import Refusal
 
 _NANO = 10**9
 
 
 class Live(LiveTables):
-    """Implements `LiveApi` for the environments of a store; connects on first use."""
+    """Implements `LiveApi`; connects on first use."""
 
-    def __init__(self, store: Store, connections: ClusterConnections, guards: Guards | None = None) -> None:
+    def __init__(
+        self, connections: ClusterConnections, journal: JournalWriter, guards: GuardState, nodes: NodeAccess
+    ) -> None:
         super().__init__(connections)
-        self._store = store
-        self._journal = Journal(store)
-        self._guards = guards or Guards(store)
-        self._check = ActionCheck(store, connections, self._guards)
-        self._runner = OperationRunner(connections, self._journal, self._check)
+        self._journal = journal
+        self._check = ActionCheck(connections, guards)
+        self._runner = OperationRunner(connections, journal, self._check, nodes)
         self._forwards = Forwards(self._cluster)
 
     async def close(self) -> None:
@@ -78,7 +75,7 @@ class Live(LiveTables):
 
     async def replace(self, target: Target, base: str, edited: str) -> Replaced | EditConflict:
         await self.check_allowed("edit", [target], _scaling(base, edited))
-        with self._entry("edit", target) as entry:
+        async with self._entry("edit", target) as entry:
             answer = await replace_yaml(await self._bound(target), target, base, edited)
             if isinstance(answer, EditConflict):
                 entry.errors.append(answer.message)
@@ -91,7 +88,7 @@ class Live(LiveTables):
         if target.kind != SECRET:
             raise Refusal(f"{target} is not a Secret")
         await self.check_allowed("reveal", [target])
-        with self._entry("reveal", target) as entry:
+        async with self._entry("reveal", target) as entry:
             values = secret_values(await read_object(await self._cluster(target), target))
             entry.text = f"the values of {target} were displayed"
         return values
@@ -137,22 +134,6 @@ class Live(LiveTables):
     async def log_containers(self, query: LogQuery) -> Sequence[str]:
         return await container_names_of(await log_groups(self._connections, query))
 
-    async def service_logs(
-        self,
-        cluster: ClusterRef,
-        machine: str,
-        unit: str,
-        *,
-        tail: int | None = 200,
-        since: float | None = None,
-        follow: bool = True,
-    ) -> AsyncGenerator[Sequence[LogRecord], None]:
-        connection = await self._connections.machine(cluster, machine)
-        begin = None if since is None else time.time() - since
-        async with aclosing(unit_log(connection, cluster, unit, tail=tail, since=begin, follow=follow)) as batches:
-            async for batch in batches:
-                yield batch
-
     async def containers(self, target: Target) -> Sequence[str]:
         pod = await read_pod(await self._cluster(target), target)
         return [*container_names(pod), *running_debug_containers(pod)]
@@ -162,7 +143,7 @@ class Live(LiveTables):
         self, target: Target, command: Sequence[str] = (), *, columns: int = 80, rows: int = 24
     ) -> AsyncIterator[PodTerminal]:
         await self.check_allowed("shell", [target])
-        with self._entry("shell", target):
+        async with self._entry("shell", target):
             cluster = await self._bound(target)
             async with open_shell(cluster, target, command, columns=columns, rows=rows) as terminal:
                 yield terminal
@@ -170,16 +151,18 @@ class Live(LiveTables):
     @asynccontextmanager
     async def attach(self, target: Target, *, columns: int = 80, rows: int = 24) -> AsyncIterator[PodTerminal]:
         await self.check_allowed("attach", [target])
-        with self._entry("attach", target):
-            async with open_attached(await self._bound(target), target, columns=columns, rows=rows) as terminal:
-                yield terminal
+        async with (
+            self._entry("attach", target),
+            open_attached(await self._bound(target), target, columns=columns, rows=rows) as terminal,
+        ):
+            yield terminal
 
     async def ports(self, target: Target) -> Sequence[int]:
         return await declared_ports(await self._cluster(target), target)
 
     async def forward(self, target: Target, remote: int, local: int = 0) -> Forward:
         await self.check_allowed("forward", [target])
-        with self._entry("forward", target, {"remote": remote, "local": local}) as entry:
+        async with self._entry("forward", target, {"remote": remote, "local": local}) as entry:
             origin = (await self._bound(target)).origin
             forward = await self._forwards.add(replace(target, origin=origin), remote, local)
             entry.text = f"127.0.0.1:{forward.local} is forwarded to port {remote} of {target}"
@@ -194,15 +177,7 @@ class Live(LiveTables):
     async def reachability(self, endpoint: EndpointStatus) -> Reachability:
         return await reachability(endpoint)
 
-    # Machines
-
-    async def ssh(self, cluster: ClusterRef, machine: str) -> Sequence[str]:
-        access = await self._connections.access(cluster, machine)
-        known_hosts = self._store.home / "ssh" / f"{cluster.environment}-{machine}.known_hosts"
-        command = ssh_command(access, known_hosts)
-        labels = {"environment": cluster.environment, "cluster": cluster.cluster}
-        with self._journal.entry("ssh", **labels, subject=machine, command=f"ssh {access.user}@{access.address}"):
-            return command
+    # The user's own programs
 
     @asynccontextmanager
     async def program(
@@ -210,48 +185,22 @@ class Live(LiveTables):
     ) -> AsyncIterator[Mapping[str, str]]:
         await self._check.check(user_command(dangerous=dangerous), [target], {})
         cluster, ref = await self._bound(target), target.cluster
-        labels = {"environment": ref.environment, "cluster": ref.cluster, "subject": str(target)}
-        with self._journal.entry("program", **labels, command=command):
-            async with cluster.kubeconfig_file() as (path, _):
-                yield {
-                    "KUBECONFIG": str(path),
-                    "CONTEXT": ref.context or ref.cluster,
-                    "CLUSTER": str(ref),
-                    "KIND": target.kind.id,
-                    "RESOURCE_NAME": _resource_name(target.kind, command),
-                    "RESOURCE_GROUP": target.kind.group,
-                    "RESOURCE_VERSION": target.kind.version.rpartition("/")[2],
-                    "NAMESPACE": target.namespace,
-                    "NAME": target.name,
-                    "CONTAINER": target.container,
-                }
-
-    async def gateway(self, cluster: ClusterRef, machine: str) -> GatewayView:
-        # Imported on demand, because nothing else in this module needs the packages that build clusters.
-        from core.operations.gateway import gateway_view
-
-        return await gateway_view(await self._connections.machine(cluster, machine))
-
-    async def etcd(self, cluster: ClusterRef) -> EtcdView:
-        from core.operations.etcd import etcd_view
-
-        return await etcd_view(await self._connections.voter(cluster))
-
-    # The journal, and read-only
-
-    async def journal(self, query: JournalQuery) -> Sequence[JournalEntry]:
-        return await asyncio.to_thread(self._journal.find, query)
-
-    async def read_only(self, environment: str) -> bool:
-        return environment in self._guards.read_only_among([environment])
-
-    async def set_read_only(self, environment: str, on: bool) -> None:
-        word = "read-only" if on else "writable"
-        is_context = environment.startswith(CONTEXT)
-        command = "" if is_context else f"gondolier read-only {environment} {'on' if on else 'off'}"
-        with self._journal.entry("read-only", environment=environment, subject=environment, command=command) as entry:
-            self._guards.set_read_only(environment, on)
-            entry.text = f"{'context' if is_context else 'environment'} {environment} is {word}"
+        async with (
+            recording(self._journal, entry_for("program", target, command)),
+            cluster.kubeconfig_file() as (path, _),
+        ):
+            yield {
+                "KUBECONFIG": str(path),
+                "CONTEXT": ref.context or ref.cluster,
+                "CLUSTER": str(ref),
+                "KIND": target.kind.id,
+                "RESOURCE_NAME": _resource_name(target.kind, command),
+                "RESOURCE_GROUP": target.kind.group,
+                "RESOURCE_VERSION": target.kind.version.rpartition("/")[2],
+                "NAMESPACE": target.namespace,
+                "NAME": target.name,
+                "CONTAINER": target.container,
+            }
 
     # Helpers
 
@@ -263,14 +212,8 @@ class Live(LiveTables):
 
     def _entry(
         self, name: str, target: Target, arguments: Arguments | None = None
-    ) -> AbstractContextManager[OpenEntry]:
-        return self._journal.entry(
-            name,
-            environment=target.cluster.environment,
-            cluster=target.cluster.cluster,
-            subject=str(target),
-            command=command_line(name, [target], arguments),
-        )
+    ) -> AbstractAsyncContextManager[OpenEntry]:
+        return recording(self._journal, entry_for(name, target, command_line(name, [target], arguments)))
 
 
 def _scaling(base: str, edited: str) -> Arguments:

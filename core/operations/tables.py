@@ -32,10 +32,18 @@ class LiveTables:
         self._witness = witness
 
     async def clusters(self) -> Sequence[ClusterRef]:
-        return self._connections.clusters()
+        return await self._connections.clusters()
 
     async def kinds(self, cluster: ClusterRef) -> Sequence[Kind]:
         return await (await self._connections.client(cluster)).kinds.all()
+
+    async def kind(self, cluster: ClusterRef, name: str) -> Kind:
+        return await (await self._connections.client(cluster)).kinds.find(name)
+
+    async def require_namespace(self, cluster: ClusterRef, name: str) -> None:
+        from core.kube.objects.editing import require_namespace
+
+        await require_namespace(await self._open_cluster(cluster), cluster, name)
 
     async def namespaces(self, cluster: ClusterRef) -> Sequence[str]:
         path = collection(NAMESPACE.version, NAMESPACE.resource)
@@ -61,7 +69,7 @@ class LiveTables:
             return await self._tree(query, name)
         if known := known_kind(query.resource):
             return Listing(query, known, self._open_cluster, self._witness)
-        kind_of = partial(self._kind_in, name=query.resource)
+        kind_of = partial(self.kind, name=query.resource)
         return Listing(query, await self._find_kind(query), self._open_cluster, self._witness, kind_of=kind_of)
 
     async def _tree(self, query: TableQuery, name: str) -> Listing:
@@ -86,16 +94,13 @@ class LiveTables:
     async def _find_kind(self, query: TableQuery) -> Kind:
         """Find a custom kind: the first cluster that serves it decides, and unreachable clusters are ignored."""
         answers = await asyncio.gather(
-            *(self._kind_in(ref, query.resource) for ref in query.clusters), return_exceptions=True
+            *(self.kind(ref, query.resource) for ref in query.clusters), return_exceptions=True
         )
         found = next((answer for answer in answers if isinstance(answer, Kind)), None)
         if found is not None:
             return found
         trouble = next((answer for answer in answers if isinstance(answer, BaseException)), None)
         raise trouble or Refusal(f"no cluster is selected in which to look up {query.resource}")
-
-    async def _kind_in(self, ref: ClusterRef, name: str) -> Kind:
-        return await (await self._connections.client(ref)).kinds.find(name)
 
 
 async def review_rights(connections: ClusterConnections, wanted: Sequence[tuple[ClusterRef, Right]]) -> Rights:

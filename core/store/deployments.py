@@ -10,7 +10,7 @@ from typing import Literal
 from core.store.database import Database
 from core.store.drafts import Draft, Drafts
 from core.store.environments import EnvironmentRecord, Environments
-from core.support.errors import Refusal
+from core.support.errors import NotFound, Refusal
 
 DeploymentState = Literal["running", "succeeded", "failed", "cancelled", "interrupted"]
 FinalState = Literal["succeeded", "failed", "cancelled", "interrupted"]
@@ -153,13 +153,11 @@ class Deployments:
         """The deployment with this number.
 
         Raises:
-            Refusal: it does not exist.
+            NotFound: it does not exist.
         """
         row = self._database.row(f"{_SELECT} WHERE environments.name = ? AND number = ?", (environment, number))
         if row is None:
-            raise Refusal(
-                f"deployment {number} does not exist", where=environment, fix=f"`gondolier history {environment}`"
-            )
+            raise NotFound(f"there is no deployment {number} in environment {environment}")
         return _record(row)
 
     def require(self, deployment: int) -> Deployment:

@@ -10,6 +10,7 @@ import pytest
 
 from core.api.live.changes import ChangesQuery, Timeline
 from core.api.objects import Target
+from core.backend.journal import Journal
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.tables.kinds import DEPLOYMENT
@@ -49,7 +50,7 @@ async def test_changes_by_others_are_reported_and_stored(cluster: Cluster, tmp_p
     await cluster.create(_SETTINGS, {"metadata": {"name": "settings"}, "data": {"level": "info"}})
     in_namespace, everywhere = ChangesQuery((REAL,), (SPACE,)), ChangesQuery((REAL,))
     with Store(tmp_path) as store:
-        changes = Changes(store, SingleConnection(cluster))
+        changes = Changes(store.home, Journal(store), SingleConnection(cluster))
         first = await changes.read(in_namespace)
         assert ("create", "Deployment web", "2 × nginx:1.29") in _entries(first)
 
@@ -71,16 +72,16 @@ async def test_changes_by_others_are_reported_and_stored(cluster: Cluster, tmp_p
             async for timeline in timelines:
                 if expected <= _entries(timeline):
                     break
-        changes.close()
+        await changes.close()
 
         # Another console, after the objects that could tell are gone.
         await cluster.delete(f"{_DEPLOYMENTS}/web")
-        later = Changes(store, SingleConnection(cluster))
+        later = Changes(store.home, Journal(store), SingleConnection(cluster))
         entries = _entries(await later.read(in_namespace))
         assert ("delete", "ConfigMap settings", "deleted") in entries
         assert ("delete", "Deployment web", "deleted while no console was watching") in entries
         assert any(verb == "rollout" and "nginx:1.29 → 1.30" in text for verb, _, text in entries)
-        later.close()
+        await later.close()
 
 
 async def test_an_object_is_compared_with_its_previous_version(cluster: Cluster, tmp_path: Path) -> None:
@@ -89,19 +90,19 @@ async def test_an_object_is_compared_with_its_previous_version(cluster: Cluster,
     await cluster.create(path, {"metadata": {"name": "web"}, "spec": _web("nginx:1.29")})
     target = Target(REAL, DEPLOYMENT, "web", "comparing")
     with Store(tmp_path) as store:
-        changes = Changes(store, SingleConnection(cluster))
+        changes = Changes(store.home, Journal(store), SingleConnection(cluster))
         query = ChangesQuery((REAL,), target=target)
         await changes.read(query)
         await cluster.patch(f"{path}/web", {"spec": {"paused": True}})
         (version,) = await changes.versions(target)
         assert "+paused: true" in await changes.compare(target, version.id)
-        changes.close()
+        await changes.close()
 
 
 @pytest.mark.parametrize("namespaces", [(), ("default",)])
 async def test_a_forbidden_cluster_is_reported(stranger: Cluster, tmp_path: Path, namespaces: tuple[str, ...]) -> None:
     with Store(tmp_path) as store:
-        changes = Changes(store, SingleConnection(stranger))
+        changes = Changes(store.home, Journal(store), SingleConnection(stranger))
         (source,) = (await changes.read(ChangesQuery((REAL,), namespaces))).sources
         assert source.complete and source.away and source.missing == ("the cluster",) and "guest" in source.trouble
-        changes.close()
+        await changes.close()

@@ -16,7 +16,7 @@ from core.kube.client.api import Cluster
 from core.kube.tables.kinds import CLAIM, POD
 from core.operations.diagnosis.explaining import Diagnoses
 from tests.apiserver.servers import scheduling
-from tests.simulator.live.world import ALPHA, SingleConnection
+from tests.simulator.live.world import ALPHA, NoMachines, SingleConnection
 
 NAMESPACE = "why"
 
@@ -30,7 +30,7 @@ async def why(cluster: Cluster, place: Path) -> AsyncIterator[Diagnoses]:
     await cluster.patch("/api/v1/nodes/small", {"spec": {"taints": None}})
     await cluster.patch("/api/v1/nodes/small/status", {"status": {"capacity": capacity, "allocatable": capacity}})
     with scheduling(place):
-        yield Diagnoses(SingleConnection(cluster))
+        yield Diagnoses(SingleConnection(cluster), NoMachines())
     await cluster.delete("/api/v1/nodes/small")
     await cluster.delete(f"/api/v1/namespaces/{NAMESPACE}")
 

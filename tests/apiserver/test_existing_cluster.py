@@ -108,7 +108,7 @@ async def test_the_whole_lifecycle_needs_only_the_edit_role(shop: Lab, cluster: 
     await shop.backend.documents.apply(changed, "shop.yaml")
     assert [step["id"] for step in await shop.plan()] == ["base/manifests", "web/workload"]
     assert (await shop.deploy()).good
-    first = (await shop.backend.runs.history("shop", 1))["document"]
+    first = (await shop.backend.runs.record("shop", 1)).document
     assert (await shop.deploy(first)).good
     assert (await shop.component("web")).replicas == 1
     assert await shop.plan() == []

@@ -13,12 +13,12 @@ from click.testing import CliRunner
 
 from core.api.live.releases import RELEASE, Section
 from core.api.objects import Target
+from core.backend.journal import Journal
 from core.cli.main import main
 from core.kube.client.api import Cluster
 from core.kube.describe.describing import describe
 from core.kube.objects.editing import read_object, read_yaml, replace_yaml
 from core.kube.tables.kinds import SECRET
-from core.operations.journal import Journal
 from core.operations.releases.revisions import Releases
 from core.store.store import Store
 from core.support.programs import run as run_program

@@ -13,6 +13,7 @@ import pytest
 from core.api.objects import ClusterRef, Kind, Right, Target
 from core.api.operations import EditConflict, Finished, Replaced
 from core.api.tables import TableChanged, TableQuery
+from core.backend import Backend
 from core.kube.authorization.reviews import AccessReviews
 from core.kube.client import paths
 from core.kube.client.api import Cluster
@@ -27,7 +28,6 @@ from core.kube.operations import rollout
 from core.kube.operations.scale import scale
 from core.kube.tables.kinds import CONFIG_MAP, DEPLOYMENT, POD, SECRET, TYPED, TypedKind, typed_kind
 from core.kube.trees.listing import TreeListing
-from core.operations.service import Live
 from core.store.store import Store
 from core.support.errors import Refusal
 from tests.apiserver.servers import REAL
@@ -318,7 +318,7 @@ async def test_actions_on_a_deployment_succeed(cluster: Cluster, config: dict[st
     with Store(tmp_path) as store:
         store.environments.create("lab")
         store.drafts.save("lab", DOCUMENT, "somebody")
-        live = Live(store, SingleConnection(Cluster(config, "real")))
+        live = Backend(store, connections=SingleConnection(Cluster(config, "real"))).live
         for action, arguments in (
             ("scale", {"replicas": 3}),
             ("scale-down", {}),

@@ -14,17 +14,18 @@ from core.actions import action as action_of
 from core.api.live.releases import RELEASE
 from core.api.objects import ClusterRef, Target
 from core.api.tables import TableQuery
+from core.backend import Backend
+from core.backend.journal import Journal
 from core.kube.client.api import Cluster
 from core.kube.helm.listing import ReleaseListing
 from core.kube.helm.revisions import read_history
-from core.operations.journal import Journal
-from core.operations.performing.handlers import HANDLERS, Operation
+from core.operations.performing.handlers import HANDLERS
+from core.operations.performing.operation import Operation
 from core.operations.releases.revisions import Releases
-from core.operations.service import Live
 from core.store.store import Store
 from core.support.programs import run as run_program
 from tests.simulator.live.sample_objects import attempt
-from tests.simulator.live.world import SingleConnection
+from tests.simulator.live.world import NoMachines, SingleConnection
 
 ALPHA = ClusterRef("lab", "alpha")
 SITE = Target(ALPHA, RELEASE, "site", "default")
@@ -55,7 +56,7 @@ async def connection(cluster: Cluster, place: Path, tmp_path: Path) -> AsyncIter
 
 async def run(connection: SingleConnection, action: str, **arguments: int) -> str:
     cluster = connection.opened.cluster
-    return await HANDLERS[action](Operation(cluster, connection, SITE, arguments, lambda text, level: None))
+    return await HANDLERS[action](Operation(cluster, NoMachines(), SITE, arguments, lambda text, level: None))
 
 
 async def test_a_release_is_listed_compared_rolled_back_and_uninstalled(
@@ -99,7 +100,7 @@ async def test_an_uninstallation_is_guarded_and_bound_to_the_revision(
     former, latest = (replace(SITE, uid=secret["metadata"]["uid"]) for secret in secrets if secret)
     with Store(tmp_path / "home") as store:
         store.environments.create("lab")
-        live, uninstall = Live(store, connection), action_of("uninstall")
+        live, uninstall = Backend(store, connections=connection).live, action_of("uninstall")
         settings.write_text('[[guardrails]]\nkinds = ["ConfigMap"]\nactions = ["delete"]\ndeny = true')
         assert "would remove ConfigMap default/site" in await attempt(live, uninstall, latest)
         settings.unlink()

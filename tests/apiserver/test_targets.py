@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from core.backend import Backend
 from core.kube.client.api import Cluster
 from core.operations.service import Live
 from core.store.store import Store
@@ -31,6 +32,6 @@ def config(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, Any]]
 async def live(cluster: Cluster, tmp_path: Path) -> AsyncIterator[Live]:
     with Store(tmp_path / "home") as store:
         store.environments.create("lab")
-        live = Live(store, SingleConnection(cluster))
+        live = Backend(store, connections=SingleConnection(cluster)).live
         yield live
         await live.close()

@@ -17,8 +17,8 @@ from contextlib import asynccontextmanager
 from importlib import import_module
 from pathlib import Path
 
+from core.backend import Backend
 from core.kube.client.api import Cluster
-from core.operations.service import Live
 from core.store.store import Store
 from tests.benchmarks.bench_kube import Load, _resident
 from tests.benchmarks.bench_screens import PODS, Lateness, p95, tab
@@ -49,7 +49,7 @@ async def console(load: Load, home: Path) -> AsyncIterator[Driven]:
         import_module(name)
     with Store(home) as store:
         async with Cluster(load.kubeconfig, "alpha") as cluster:
-            fake.live = Live(store, SingleConnection(cluster))  # type: ignore[assignment]
+            fake.live = Backend(store, connections=SingleConnection(cluster)).live  # type: ignore[assignment]
             app = GondolierApp(fake.connect, environ={}, shared=SharedState(UNICODE, clock=lambda: NOON))
             async with app.run_test(size=(160, 45)) as pilot:
                 await settled(pilot, app, fake)

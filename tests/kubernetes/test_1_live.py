@@ -18,6 +18,7 @@ from core.api.objects import ClusterRef, Target
 from core.api.operations import Finished, JournalQuery
 from core.api.tables import TableQuery
 from core.backend import Backend
+from core.backend.worker import Worker
 from core.kube.tables.kinds import DEPLOYMENT, NODE
 from core.store.store import Store
 from tests.kubernetes.lab import Lab
@@ -26,15 +27,20 @@ ALPHA = ClusterRef("lab", "alpha")
 
 
 @pytest.fixture
-async def live(deployed: Lab, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[LiveApi]:
-    """The console's live API for the lab."""
+async def backend(deployed: Lab, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Backend]:
+    """The backend as the console opens it."""
     for name, value in deployed.environment.items():
         if os.environ.get(name) != value:
             monkeypatch.setenv(name, value)
     with Store(deployed.home) as store:
-        backend = Backend(store)
-        yield backend.live
-        await backend.live.close()
+        backend = Backend(store, worker=Worker())
+        yield backend
+        await backend.close()
+
+
+@pytest.fixture
+def live(backend: Backend) -> LiveApi:
+    return backend.live
 
 
 async def _until(listing: Listing, condition: Callable[[], bool]) -> None:
@@ -131,17 +137,17 @@ async def test_a_workloads_logs_continue_after_a_container_restart(live: LiveApi
     ("machine", "unit"),
     [("kube-2", "kubelet"), ("kube-2", "containerd"), ("kube-1", "etcd"), ("gateway-1", "haproxy")],
 )
-async def test_journals_of_units_are_read(live: LiveApi, machine: str, unit: str) -> None:
-    log = live.service_logs(ALPHA, machine, unit, tail=5, follow=False)
+async def test_journals_of_units_are_read(backend: Backend, machine: str, unit: str) -> None:
+    log = backend.machines.service_logs(ALPHA, machine, unit, tail=5, follow=False)
     records = [record async for batch in log for record in batch]
     assert records
     assert all(record.time > 1_600_000_000 * 10**9 for record in records), records
 
 
-async def test_the_gateway_reports_its_traffic(live: LiveApi, deployed: Lab) -> None:
+async def test_the_gateway_reports_its_traffic(backend: Backend, deployed: Lab) -> None:
     public = next(endpoint for endpoint in deployed.json("endpoints", "lab") if endpoint["scope"] == "public")
     await asyncio.to_thread(_opened, f"http://{public['address']}:{public['port']}/")
-    view = await live.gateway(ALPHA, "gateway-1")
+    view = await backend.machines.gateway(ALPHA, "gateway-1")
     assert view.trouble == ""
     assert view.version.startswith("2.")
     proxy = next(frontend for frontend in view.proxies if frontend.bind == f":{public['port']}")
@@ -151,16 +157,16 @@ async def test_the_gateway_reports_its_traffic(live: LiveApi, deployed: Lab) -> 
     assert view.reloaded
 
 
-async def test_etcd_reports_its_members(live: LiveApi) -> None:
-    view = await live.etcd(ALPHA)
+async def test_etcd_reports_its_members(backend: Backend) -> None:
+    view = await backend.machines.etcd(ALPHA)
     assert len(view.members) >= 3
     assert sum(member.leader for member in view.members) == 1
     assert all(member.db_size > 0 and member.latency for member in view.members), view
     assert view.alarms == ()
 
 
-async def test_the_ssh_command_logs_in(live: LiveApi) -> None:
-    words = [*await live.ssh(ALPHA, "kube-2"), "hostname"]
+async def test_the_ssh_command_logs_in(backend: Backend) -> None:
+    words = [*await backend.machines.ssh(ALPHA, "kube-2"), "hostname"]
     completed = await asyncio.to_thread(subprocess.run, words, capture_output=True, text=True, timeout=30, check=False)
     assert completed.stdout == "kube-2\n", completed.stderr
 
@@ -172,8 +178,8 @@ async def test_a_node_is_drained_and_uncordoned(live: LiveApi) -> None:
     assert await _pods(live)
 
 
-async def test_the_actions_are_in_the_journal(live: LiveApi) -> None:
-    entries = await live.journal(JournalQuery(environment="lab"))
+async def test_the_actions_are_in_the_journal(backend: Backend) -> None:
+    entries = await backend.journal.find(JournalQuery(environment="lab"))
     actions = {entry.action for entry in entries}
     assert {"shell", "copy-to", "forward", "recreate", "restart-instance", "drain", "ssh"} <= actions
     assert all(entry.result == "succeeded" for entry in entries if entry.action != "deploy"), entries

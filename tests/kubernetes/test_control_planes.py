@@ -15,9 +15,10 @@ from itertools import pairwise
 import pytest
 
 from core.api.objects import ClusterRef
+from core.backend.access.environment_access import EnvironmentAccess
+from core.backend.access.stored_connections import StoredConnections
 from core.kube.client import paths
 from core.kube.client.api import Cluster
-from core.operations.stored_connections import StoredConnections
 from core.providers.nspawn import machine
 from core.providers.nspawn.processes import send_signal
 from core.providers.nspawn.provider import NspawnCloud
@@ -132,7 +133,7 @@ def _ask_from_outside(lab: Lab, answered: list[float], over: threading.Event) ->
 
     async def ask() -> None:
         with Store(lab.home) as store:
-            connections = StoredConnections(store)
+            connections = StoredConnections(EnvironmentAccess(store))
             cluster = (await connections.client(ClusterRef("planes", "gamma"))).cluster
             async with asyncio.TaskGroup() as asking:
                 while not over.is_set():

@@ -35,7 +35,7 @@ class AdminLab(Lab):
 
     async def api(self) -> Cluster:
         """An administrator's client of the cluster's API. Must be closed after use."""
-        return Cluster(yaml.safe_load(await self.backend.clusters.kubeconfig("lab", "alpha")), "alpha")
+        return Cluster(yaml.safe_load(await self.backend.kubeconfigs.text("lab", "alpha")), "alpha")
 
     async def ctl(self, command: str, name: str = "kube-1") -> str:
         """Run etcdctl on a machine."""
@@ -75,7 +75,7 @@ class AdminLab(Lab):
 
     async def pod_client(self) -> Cluster:
         """The API as a pod sees it: with a token, and the authority as it was when the pod started."""
-        config = yaml.safe_load(await self.backend.clusters.kubeconfig("lab", "alpha"))
+        config = yaml.safe_load(await self.backend.kubeconfigs.text("lab", "alpha"))
         async with await self.api() as operator:
             request = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": {}}
             response = await operator.create("/api/v1/namespaces/default/serviceaccounts/default/token", request)

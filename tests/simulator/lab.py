@@ -12,6 +12,7 @@ from typing import Any
 from core.api.home.foreground import Outcome
 from core.api.status import ComponentStatus, EndpointStatus
 from core.backend import Backend
+from core.cli.environments.plan_lines import plan_json
 from core.simulator.client import Client
 from core.store.store import Store
 
@@ -64,7 +65,7 @@ class Lab:
 
     async def plan(self) -> list[dict[str, Any]]:
         """The steps that a deployment would apply."""
-        return await self.backend.runs.planned(self.environment)
+        return plan_json(await self.backend.plans.deployment(self.environment))
 
     async def machines(self) -> dict[str, str]:
         """The addresses of the cluster's machines by name."""

@@ -38,8 +38,10 @@ def test_the_command_itself(elsewhere: Path) -> None:
 
 
 async def test_a_run_in_a_process_of_its_own(tmp_path: Path) -> None:
-    with Store(tmp_path / "home") as store, pytest.raises(Refusal, match="there is no environment lab"):
-        await Backend(store).runs.destroy("lab")
+    with Store(tmp_path / "home") as store:
+        store.environments.create("lab")
+        with pytest.raises(Refusal, match="refused: lab: the environment has no document"):
+            await Backend(store).runs.destroy("lab")
 
 
 async def test_the_simulator(tmp_path: Path) -> None:

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from core.api.home.documents import DocumentState, OtherDraft
+from core.api.home.documents import DocumentState, SavedDraft
 from core.model.parsing.document_merge import merge_documents
 from tui.actions.consent import start_run
 from tui.state.console_actions import Offer
@@ -92,7 +92,7 @@ def _show(screen: MainView, state: DocumentState) -> None:
     screen.app.push_screen(TextScreen(screen.shared, f"draft of {state.environment}", read, "diff"))
 
 
-async def _compare_with_other(screen: MainView, state: DocumentState, other_draft: OtherDraft) -> None:
+async def _compare_with_other(screen: MainView, state: DocumentState, other_draft: SavedDraft) -> None:
     """Compare another user's draft with the user's own or the deployed document, and offer to adopt or merge it."""
     environment, mine = state.environment, state.text
     has_own = state.draft is not None and state.own

@@ -87,7 +87,7 @@ async def ssh(screen: MainView, offer: Offer) -> None:
     no_cluster = ClusterRef(selected.environment.environment, "")
     places += [(no_cluster, node.name) for node in selected.component.nodes] if selected.component else []
     cluster, machine = places[0]
-    status = await run_program(screen.app, await _live(screen).ssh(cluster, machine))
+    status = await run_program(screen.app, await screen.shared.backend().machines.ssh(cluster, machine))
     screen.show_notice(Notice(f"SSH to {machine} ended with exit code {status}", "ready" if status == 0 else "unknown"))
 
 
@@ -139,13 +139,13 @@ async def daemon_status(screen: MainView, offer: Offer) -> None:
     """Show the state of a gateway's HAProxy or a cluster's etcd, with regular updates."""
     gateways = _gateways(screen, offer)
     cluster = offer.selection.objects[0].cluster if offer.selection.objects else clusters_of(screen.line)[0]
-    live, clock = _live(screen), screen.shared.clock
+    machines, clock = screen.shared.backend().machines, screen.shared.clock
 
     async def read_gateways() -> str:
-        return "\n\n".join([gateway_text(await live.gateway(cluster, name), clock()) for name in gateways])
+        return "\n\n".join([gateway_text(await machines.gateway(cluster, name), clock()) for name in gateways])
 
     async def read_etcd() -> str:
-        return etcd_text(await live.etcd(cluster))
+        return etcd_text(await machines.etcd(cluster))
 
     read = read_gateways if gateways else read_etcd
     title = f"state of {', '.join(gateways)}" if gateways else f"etcd of {cluster}"

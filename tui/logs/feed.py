@@ -92,7 +92,7 @@ class LogFeed:
         if self.host:
             return api.applications.host_logs(self.environment, self.host, self.application, since=since, tail=tail)
         if self.cluster is not None and self.unit:
-            return api.live.service_logs(self.cluster, self.machine, self.unit, since=since, tail=tail)
+            return api.machines.service_logs(self.cluster, self.machine, self.unit, since=since, tail=tail)
         return api.live.logs(self.query)
 
     @property

@@ -46,7 +46,7 @@ class JournalScreen(TablePage[None], inherit_bindings=False):
 
     async def _load(self) -> None:
         try:
-            entries = await self.shared.backend().live.journal(JournalQuery(text=self._text))
+            entries = await self.shared.backend().journal.find(JournalQuery(text=self._text))
         except Exception as error:
             self.show_notice(describe_error(error))
             return

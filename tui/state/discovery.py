@@ -49,7 +49,7 @@ class Discovery:
             Trouble: the setting cannot be saved.
         """
         read_only = environment not in self._shared.permissions.read_only
-        await self._shared.backend().live.set_read_only(environment, read_only)
+        await self._shared.backend().guards.set_read_only(environment, read_only)
         await self.read_guards()
         return read_only
 

@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Protocol
+
+from core.api.home.reports import Report
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,3 +26,15 @@ class ImageBuild:
     directory: Path
     artifacts: tuple[str, ...]
     command: str
+
+
+class ArtifactsApi(Protocol):
+    """Downloads and verifies what machines need, and writes it to files; no machine or cloud is asked."""
+
+    async def bundle(self, environment: str, file: Path, options: BundleOptions, report: Report) -> str:
+        """Write everything that a deployment downloads to a new file; returns a message."""
+        ...
+
+    async def image(self, directory: Path, minors: Sequence[str], arch: str, distribution: str) -> ImageBuild:
+        """Write the files from which diskimage-builder builds a cloud image with these Kubernetes minors."""
+        ...

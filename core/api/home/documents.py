@@ -13,8 +13,8 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True, slots=True)
-class OtherDraft:
-    """Another user's draft, made from version `base` of the deployed document.
+class SavedDraft:
+    """A user's draft, made from version `base` of the deployed document.
 
     `ancestor` is the deployed text that both this draft and the user's own are based on, None if it is not recorded.
     """
@@ -45,7 +45,7 @@ class DocumentState:
     updated: float = 0.0
     base_text: str | None = None
     own: bool = True
-    others: tuple[OtherDraft, ...] = ()
+    others: tuple[SavedDraft, ...] = ()
 
     @property
     def text(self) -> str:
@@ -78,6 +78,18 @@ class DocumentsApi(Protocol):
     """
 
     async def state(self, environment: str) -> DocumentState: ...
+
+    async def drafts(self, environment: str) -> Sequence[SavedDraft]:
+        """The drafts of all users, newest first."""
+        ...
+
+    async def apply(self, text: str, file: str, base: int | None = None) -> str:
+        """Save the text of a file as `save` does; returns a message with the warnings.
+
+        Raises:
+            DocumentError: the text has mistakes; nothing is saved.
+        """
+        ...
 
     async def problems(self, text: str, file: str = "document") -> Sequence[Problem]:
         """Every mistake in a text; none if it can be deployed."""

@@ -2,7 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import dataclass
+from typing import Protocol
+
+from core.api.home.losses import CONSENT_NOT_REQUIRED, Consent
+from core.api.home.printer import Printer
 
 
 @dataclass(frozen=True, slots=True)
@@ -16,3 +21,50 @@ class Outcome:
     @property
     def good(self) -> bool:
         return self.state == "succeeded"
+
+
+class ForegroundApi(Protocol):
+    """Runs in the backend's own process, one at a time; each is recorded in the journal.
+
+    Raises (every run):
+        Refusal: it cannot start, and nothing was changed. A run that fails returns its outcome instead.
+    """
+
+    async def deploy(
+        self,
+        environment: str,
+        printer: Printer,
+        take_over: Collection[str] = (),
+        consent: Consent = CONSENT_NOT_REQUIRED,
+    ) -> Outcome:
+        """Deploy the draft, or the deployed document again.
+
+        Raises:
+            AlreadyOwned: machines belong to somebody else, and `take_over` does not name them.
+        """
+        ...
+
+    async def act(
+        self, environment: str, component: str, name: str, printer: Printer, consent: Consent = CONSENT_NOT_REQUIRED
+    ) -> Outcome:
+        """Run an action on "COMPONENT" or "COMPONENT/PART"."""
+        ...
+
+    async def destroy(self, environment: str, printer: Printer) -> Outcome:
+        """Remove an environment with its machines."""
+        ...
+
+    async def cancel(self) -> bool:
+        """Stop the current run gracefully, on the second call at once; returns False if none has started.
+
+        The runs of maintenance and restores are included.
+        """
+        ...
+
+    async def check_deployable(self, environment: str) -> None:
+        """Raises `Refusal` if a run, read-only mode or a guardrail prevents a deployment; a new name passes."""
+        ...
+
+    async def lock_holder(self, environment: str) -> int | None:
+        """The id of the process that holds the environment's lock, None if it is free."""
+        ...

@@ -1,4 +1,4 @@
-"""What the user has closed or guarded, for front ends to show; every action is checked again when it is performed."""
+"""Read-only mode and guardrails, for front ends to show; every action is checked again when it is performed."""
 
 from __future__ import annotations
 
@@ -12,6 +12,10 @@ class GuardsApi(Protocol):
 
     async def read_only(self) -> frozenset[str]:
         """The environments and contexts ("@prod") in which nothing may be changed."""
+        ...
+
+    async def set_read_only(self, place: str, on: bool) -> None:
+        """Make a place read-only or writable: an environment permanently, a context until the backend is closed."""
         ...
 
     async def guardrails(self) -> Guardrails:

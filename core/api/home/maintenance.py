@@ -1,9 +1,13 @@
-"""The interfaces for regular care, key rotation and the trash."""
+"""The interface for regular maintenance and key rotation."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Protocol
+
+from core.api.home.foreground import Outcome
+from core.api.home.printer import Printer
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,3 +25,21 @@ class Destination:
     directory: Path
     passphrase: str = field(repr=False)
     volumes: bool = False
+
+
+class MaintenanceApi(Protocol):
+    """Keeps deployed environments healthy without changing their documents.
+
+    Raises (every method):
+        Refusal: another run is active, or the environment was never deployed.
+    """
+
+    async def maintain(
+        self, environment: str, printer: Printer, keep: Retention, destination: Destination | None = None
+    ) -> Outcome:
+        """Take snapshots, renew certificates, write a backup and check all conditions; asks for no passphrase."""
+        ...
+
+    async def rotate(self, environment: str, cluster: str, keys: str, printer: Printer) -> Outcome:
+        """Replace the "authorities" or the "encryption-key" of a cluster, "" for all clusters."""
+        ...

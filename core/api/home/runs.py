@@ -114,7 +114,7 @@ class RunsApi(Protocol):
     """Plans, live runs and the history of runs.
 
     Raises (every method):
-        Trouble: with a message for the user; Refusal if it is not allowed.
+        Trouble: with a message for the user; Refusal if it is not allowed; NotFound for an unknown environment.
     """
 
     async def losses(self, environment: str, component: str = "", action: str = "") -> Sequence[Loss]:
@@ -158,7 +158,7 @@ class RunsApi(Protocol):
         ...
 
     async def record(self, environment: str, number: int) -> RunRecord:
-        """A run by its number."""
+        """A run by its number. Raises `NotFound` if there is none."""
         ...
 
     async def component_lines(self, environment: str, component: str) -> Sequence[ReportLine]:

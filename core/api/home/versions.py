@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from typing import Protocol
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,3 +43,23 @@ class NewerVersion:
     component: str
     before: str
     after: str
+
+
+class VersionsApi(Protocol):
+    """The version table, and the clusters that it applies to."""
+
+    async def known(self) -> KnownVersions:
+        """The known versions and those of all clusters, from the database alone."""
+        ...
+
+    async def read(self, source: str) -> tuple[bytes, Sequence[NewerVersion]]:
+        """A version table from a file or URL, and what is newer in it; changes nothing.
+
+        Raises:
+            Refusal: it is damaged, or older than the known one.
+        """
+        ...
+
+    async def accept(self, content: bytes, digest: str) -> None:
+        """Use a table from now on. Raises `Refusal` if it does not have this SHA-256."""
+        ...

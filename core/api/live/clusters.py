@@ -9,10 +9,10 @@ from typing import Protocol
 from core.api.live.access import AccessRules
 from core.api.logs import LogQuery, LogRecord
 from core.api.objects import ClusterRef, Kind, Right, Rights, Target
-from core.api.operations import EditConflict, Finished, Forward, JournalEntry, JournalQuery, Progress, Replaced
+from core.api.operations import EditConflict, Finished, Forward, Progress, Replaced
 from core.api.status import EndpointStatus
 from core.api.tables import LiveRow, SourceState, TableChanged, TableQuery, TableShape
-from core.api.views import EtcdView, GatewayView, Reachability, Usage
+from core.api.views import Reachability, Usage
 
 Arguments = Mapping[str, str | int | bool | None]
 
@@ -59,7 +59,7 @@ class Terminal(Protocol):
 
 
 class TablesApi(Protocol):
-    """Clusters and tables of their objects; no method blocks the event loop.
+    """Clusters and tables of their objects.
 
     Raises (every method):
         Trouble: with a message for the user; Refusal if it is not allowed.
@@ -73,7 +73,19 @@ class TablesApi(Protocol):
         """Every kind that the cluster can list, including custom resources, by name."""
         ...
 
+    async def kind(self, cluster: ClusterRef, name: str) -> Kind:
+        """The kind with this name, plural or short name.
+
+        Raises:
+            Refusal: the cluster does not serve it.
+        """
+        ...
+
     async def namespaces(self, cluster: ClusterRef) -> Sequence[str]: ...
+
+    async def require_namespace(self, cluster: ClusterRef, name: str) -> None:
+        """Raises `NotFound` if the namespace does not exist; passes if the user may not read it."""
+        ...
 
     def listing(self, query: TableQuery) -> AbstractAsyncContextManager[Listing]:
         """A table.
@@ -83,7 +95,7 @@ class TablesApi(Protocol):
         """
         ...
 
-    async def rights(self, wanted: Sequence[tuple[ClusterRef, Right]]) -> Rights:
+    async def rights(self, questions: Sequence[tuple[ClusterRef, Right]]) -> Rights:
         """The cached results of access reviews; reviews that fail are left out."""
         ...
 
@@ -93,7 +105,7 @@ class TablesApi(Protocol):
 
 
 class LiveApi(TablesApi, Protocol):
-    """Everything about live clusters; no method blocks the event loop.
+    """Everything that the API servers of live clusters offer.
 
     Raises (every method):
         Trouble: with a message for the user; Refusal if it is not allowed.
@@ -175,22 +187,6 @@ class LiveApi(TablesApi, Protocol):
         """The containers of the selected pods, in the order in which they start, also silent and finished ones."""
         ...
 
-    def service_logs(
-        self,
-        cluster: ClusterRef,
-        machine: str,
-        unit: str,
-        *,
-        tail: int | None = 200,
-        since: float | None = None,
-        follow: bool = True,
-    ) -> AsyncIterator[Sequence[LogRecord]]:
-        """The journal of a systemd unit ("kubelet", "containerd", "etcd", "haproxy") on a machine.
-
-        `tail` and `since` are as in `LogQuery`.
-        """
-        ...
-
     async def containers(self, target: Target) -> Sequence[str]:
         """The containers of a pod, the default container first, running debug containers last."""
         ...
@@ -221,14 +217,7 @@ class LiveApi(TablesApi, Protocol):
         """Whether an endpoint is reachable from this computer; never raises."""
         ...
 
-    # Machines
-
-    async def ssh(self, cluster: ClusterRef, machine: str) -> Sequence[str]:
-        """The command line of an SSH session, with address, user, jump host, key and a file with the pinned host key.
-
-        The machine belongs to the environment of the cluster; a Docker host has the cluster "".
-        """
-        ...
+    # The user's own programs
 
     def program(
         self, target: Target, command: str, *, dangerous: bool = False
@@ -238,22 +227,4 @@ class LiveApi(TablesApi, Protocol):
         The kubeconfig exists only inside the block; the command is recorded in the journal. A `dangerous` one is
         refused where deleting the object would be.
         """
-        ...
-
-    async def gateway(self, cluster: ClusterRef, machine: str) -> GatewayView: ...
-
-    async def etcd(self, cluster: ClusterRef) -> EtcdView: ...
-
-    # The journal, and read-only
-
-    async def journal(self, query: JournalQuery) -> Sequence[JournalEntry]:
-        """The entries, newest first."""
-        ...
-
-    async def read_only(self, environment: str) -> bool:
-        """Whether nothing may be changed in an environment or a context ("@prod")."""
-        ...
-
-    async def set_read_only(self, environment: str, on: bool) -> None:
-        """Change that: for good for an environment, until the end of this process for a context."""
         ...

@@ -1,0 +1,4 @@
+"""Documents and drafts, the catalogue's additions to them, and the choices for forms.
+
+Nothing here touches a machine.
+"""

@@ -44,7 +44,7 @@ def only_cluster(declaration: Declaration) -> str:
     return known[0]
 
 
-def with_entry(text: str, environment: Environment, order: AdditionRequest) -> str:
+def with_entry(text: str, environment: Environment, request: AdditionRequest) -> str:
     """The document with the ordered entry; its text is kept where possible, and it is checked again as a whole.
 
     Raises:
@@ -52,20 +52,20 @@ def with_entry(text: str, environment: Environment, order: AdditionRequest) -> s
         DocumentError: a parameter is missing or wrong, or a name is taken.
     """
     try:
-        added = build_addition(order, library().entries)
+        added = build_addition(request, library().entries)
     except NotSupported as error:
         raise Refusal(str(error), where=environment.name) from None
-    wanted = to_yaml(_merged(environment, order, added))
-    checked = parse(wanted, f"{environment.name} with {order.entry.id}", extra_check=find_mistakes)
+    wanted = to_yaml(_merged(environment, request, added))
+    checked = parse(wanted, f"{environment.name} with {request.entry.id}", extra_check=find_mistakes)
     kept = append_components(text, added.components) if not added.applications else None
     return kept if kept is not None and _same(kept, checked) else dump(checked)
 
 
-def _merged(environment: Environment, order: AdditionRequest, added: Addition) -> Mapping[str, Any]:
+def _merged(environment: Environment, request: AdditionRequest, added: Addition) -> Mapping[str, Any]:
     said: dict[str, Any] = to_plain_data(environment)
     said["components"] = [*said.get("components", []), *added.components]
-    if order.host is not None:
-        _host(said, environment, order.host)["applications"] += added.applications
+    if request.host is not None:
+        _host(said, environment, request.host)["applications"] += added.applications
     return said
 
 

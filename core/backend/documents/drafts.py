@@ -9,7 +9,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from core.api.home.choices import CloudChoices
-from core.api.home.documents import DocumentState, OtherDraft
+from core.api.home.documents import DocumentState, SavedDraft
 from core.api.local.documents import document_text
 from core.backend.documents.choices import cloud_choices
 from core.backend.records import Records
@@ -63,10 +63,11 @@ class Documents:
         warnings = find_warnings(expand(environment, library().entries))
         return "\n".join([f"{environment.name}: {result}", *(f"warning: {warning}" for warning in warnings)])
 
-    async def drafts(self, environment: str) -> list[Draft]:
+    async def drafts(self, environment: str) -> list[SavedDraft]:
         """The drafts of all users, newest first."""
         self._records.record(environment)
-        return self.store.drafts.list(environment)
+        drafts = self.store.drafts.list(environment)
+        return [SavedDraft(draft.author, draft.document, draft.base, draft.updated) for draft in drafts]
 
     async def choices(self, cloud: str, region: str | None = None, project: str | None = None) -> CloudChoices:
         """Flavors, images, key pairs, zones, networks and quotas of an OpenStack project, for a form."""
@@ -90,11 +91,11 @@ class Documents:
             own=draft.author == self.store.caller,
         )
 
-    def _others(self, environment: str, shown: Draft | None, base: int) -> Iterator[OtherDraft]:
+    def _others(self, environment: str, shown: Draft | None, base: int) -> Iterator[SavedDraft]:
         for draft in self.store.drafts.list(environment):
             if draft != shown:
                 ancestor = self._deployed_at(environment, min(base, draft.base))
-                yield OtherDraft(draft.author, draft.document, draft.base, draft.updated, ancestor)
+                yield SavedDraft(draft.author, draft.document, draft.base, draft.updated, ancestor)
 
     async def problems(self, text: str, file: str = "document") -> Sequence[Problem]:
         try:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from contextlib import asynccontextmanager
-from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
+from core.api.home.orphans import Orphan
 from core.engine.step import Report
 from core.model.schema.providers import OpenStack
 from core.store.documents import parse_stored
@@ -23,19 +23,24 @@ SHORT = 12
 """How many hexadecimal digits of an environment's id are in its mark."""
 
 
-@dataclass(frozen=True, slots=True)
-class Orphan:
-    """The leftovers of an environment that this home does not know.
+class Orphans:
+    """Implements `OrphansApi`."""
 
-    `ours` says that it was made from this home; only then is it removed without being named by its `id`.
-    """
+    def __init__(self, store: Store) -> None:
+        self._store = store
 
-    cloud: str
-    environment: str
-    id: str
-    ours: bool
-    objects: tuple[str, ...]
-    provider: OpenStack = field(repr=False)
+    async def find(self, clouds: Sequence[OpenStack] = ()) -> list[Orphan]:
+        return await orphans(self._store, clouds or clouds_of(self._store))
+
+    async def remove(self, orphans: Sequence[Orphan], report: Report) -> None:
+        for orphan in orphans:
+            refuse_known(self._store, orphan)
+        try:
+            for orphan in orphans:
+                await remove_orphan(self._store, orphan, report)
+        except Refusal as refusal:
+            # Objects may be gone by now, so this is a failure.
+            raise Trouble(refusal.what, where=refusal.where, fix=refusal.fix) from refusal
 
 
 def clouds_of(store: Store) -> list[OpenStack]:

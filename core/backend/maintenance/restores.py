@@ -1,14 +1,17 @@
-"""Takes clusters back to snapshots, for the command line. Each way reads, checks, takes the lock, and then writes."""
+"""Restores clusters from snapshots. Each call reads, checks, takes the lock, and then writes."""
 
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Collection, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import replace
-from functools import partial
+from functools import lru_cache, partial
+from pathlib import Path
 
+from core.api.home.backups import RestorePoint
 from core.api.home.foreground import Outcome
 from core.api.home.printer import Printer
+from core.api.home.prompts import Passphrase
 from core.backend.records import Records
 from core.backend.runs.consent import consent_to
 from core.backend.runs.foreground import ForegroundRuns
@@ -19,7 +22,14 @@ from core.engine.consent import Consent, loss_lines
 from core.engine.lock import hold_lock, require_no_active_run
 from core.engine.run import Run, RunRequest, Stage
 from core.engine.step import Graph, Level, Loss, Report
-from core.environment.backups.restore_source import RestoreSource, lost_keys, provisional_import
+from core.environment.backups.importing import UnlockedExport, verify_checksum
+from core.environment.backups.restore_source import (
+    RestoreSource,
+    backup_source,
+    lost_keys,
+    provisional_import,
+    snapshot_source,
+)
 from core.environment.backups.snapshots import named_cluster
 from core.environment.backups.volumes.restore_request import (
     omitted_volumes,
@@ -40,27 +50,39 @@ from core.environment.restore.checks import (
 )
 from core.environment.restore.rollback import former_document, record_former_versions, rolled_back, version_changes
 from core.environment.restore.stages import prepare_restores, recovery_stages, requested_restore_stages, restore_stages
-from core.operations.journal import OpenEntry
+from core.operations.journaling import OpenEntry
 from core.store.documents import parse_stored
+from core.store.export_file import ExportFile, read_header
 from core.store.keys import keys_directory
 from core.store.protection import is_protected, save_protection
 
 
 class Restores:
-    """Restores and recoveries. Their runs are those of `foreground`, so that they can be cancelled there.
-
-    `accepted` are the names of losses, which only a protected environment needs: the commands ask their own question.
-    """
+    """Implements `RestoresApi`; its runs are those of `foreground`, so that they can be cancelled there."""
 
     def __init__(self, records: Records, foreground: ForegroundRuns) -> None:
         self._records = records
         self._foreground = foreground
         self._store = records.store
 
+    async def restore_point(self, file: Path, passphrase: Passphrase, *, with_volumes: bool = True) -> RestorePoint:
+        """Check a snapshot, or unlock a backup; the passphrase is asked for only if the file is complete."""
+        if source := snapshot_source(self._store, file):
+            return RestorePoint(source.environment, file, with_volumes)
+        export, secret = verify_checksum(file), await passphrase()
+        source = backup_source(_unlocked(export, secret), with_volumes=with_volumes)
+        return RestorePoint(source.environment, file, with_volumes, secret)
+
+    def _source(self, point: RestorePoint) -> RestoreSource:
+        if source := snapshot_source(self._store, point.file):
+            return source
+        return backup_source(_unlocked(read_header(point.file), point.passphrase), with_volumes=point.with_volumes)
+
     async def describe_restore(
-        self, source: RestoreSource, accepted: Collection[str] = (), *, roll_back: bool = False
+        self, point: RestorePoint, accepted: Collection[str] = (), *, roll_back: bool = False
     ) -> list[str]:
         """What a restore would do, in sentences. Raises the `Refusal` that it would, as far as that can be known."""
+        source = self._source(point)
         name, backup = source.environment, source.backup
         if backup is not None and self._store.environments.get(name) is None:
             backup.refuse(self._store, recreate_machines=True)
@@ -86,6 +108,12 @@ class Restores:
             return [*loss_lines(consent.planned), *counts, *notes]
 
     async def restore(
+        self, point: RestorePoint, printer: Printer, accepted: Collection[str] = (), *, roll_back: bool = False
+    ) -> Outcome:
+        """Restore from a file that `restore_point` has checked."""
+        return await self.restore_from(self._source(point), printer, accepted, roll_back=roll_back)
+
+    async def restore_from(
         self, source: RestoreSource, printer: Printer, accepted: Collection[str] = (), *, roll_back: bool = False
     ) -> Outcome:
         """Take clusters back to their snapshots, or make a backup's environment again; drafts stay as they are."""
@@ -229,6 +257,12 @@ class Restores:
         finally:
             for cluster in context.clusters.values():
                 cancel_restore(cluster)
+
+
+@lru_cache(maxsize=1)
+def _unlocked(export: ExportFile, passphrase: str) -> UnlockedExport:
+    """Unlocking reads the whole file, and one restore needs it in three calls; the key includes its checksum."""
+    return UnlockedExport(export, passphrase)
 
 
 def _lost(consent: Consent) -> list[str]:

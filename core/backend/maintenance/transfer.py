@@ -3,31 +3,32 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Awaitable, Callable
+from collections.abc import Sequence
 from contextlib import AbstractContextManager
 from pathlib import Path
 
+from core.api.home.backups import BackupFile, BackupLabel
+from core.api.home.prompts import Passphrase
 from core.backend.records import Records
 from core.engine.lock import hold_lock
 from core.engine.step import Report
 from core.environment.backups.exporting import describe_file, export_to
 from core.environment.backups.importing import UnlockedExport, verify_checksum
+from core.environment.backups.listing import ListedBackup, list_backups
 from core.environment.backups.snapshots import take_snapshots
+from core.environment.backups.verification import verify_backup
 from core.environment.backups.volume_index import saved_volumes
 from core.environment.backups.volumes.saving import find_volumes
 from core.environment.backups.writing import write_backup
 from core.environment.machine_ownership import claim_machines
-from core.operations.journal import OpenEntry
+from core.operations.journaling import OpenEntry
 from core.store.documents import parse_stored
 from core.store.home import require_new_file
 from core.support.errors import Trouble
 
-Passphrase = Callable[[], Awaitable[str]]
-"""Gets the passphrase; it is called only after the checks that need none."""
-
 
 class Transfer:
-    """Writes environments to encrypted files, and takes them in from such files."""
+    """Implements `TransferApi`."""
 
     def __init__(self, records: Records) -> None:
         self._records = records
@@ -63,7 +64,7 @@ class Transfer:
         return entry.text
 
     async def import_(self, file: Path, passphrase: Passphrase, report: Report) -> str:
-        """Take in the environment of a file, and mark its machines as this home's; returns a sentence."""
+        """Import the environment of a file, and mark its machines as this home's; returns a sentence."""
         carried = UnlockedExport(verify_checksum(file), await passphrase())
         name = carried.environment
         with self._entry("import", name, str(file)) as entry:
@@ -80,6 +81,14 @@ class Transfer:
                 )
         return entry.text
 
+    async def backups(self, paths: Sequence[Path], passphrase: Passphrase | None = None) -> Sequence[BackupFile]:
+        """List backups, and with a passphrase verify them; it is not asked for if there are none."""
+        backups = list_backups(paths)
+        if backups and passphrase is not None:
+            secret = await passphrase()
+            backups = [verify_backup(backup, secret) for backup in backups]
+        return [_backup_file(backup) for backup in backups]
+
     async def _claim(self, name: str, report: Report) -> None:
         if (document := self._store.environments.require(name).document) is None:
             return
@@ -92,3 +101,9 @@ class Transfer:
     def _entry(self, action: str, subject: str, *arguments: str) -> AbstractContextManager[OpenEntry]:
         environment, command = subject.partition("/")[0], shlex.join(["gondolier", action, *arguments])
         return self._records.journal.entry(action, environment=environment, subject=subject, command=command)
+
+
+def _backup_file(backup: ListedBackup) -> BackupFile:
+    stored = backup.label
+    label = BackupLabel(stored.environment, stored.time, stored.clusters, stored.volumes) if stored else None
+    return BackupFile(backup.path, backup.size, backup.format, label, backup.problem)

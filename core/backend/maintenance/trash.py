@@ -1,10 +1,10 @@
-"""The trash of the home, for the command line."""
+"""The trash of the home."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
 
+from core.api.home.trash import TrashListing
 from core.backend.records import Records
 from core.environment.trash.discarding import SNAPSHOTS
 from core.environment.trash.restoring import restore_entry
@@ -12,48 +12,33 @@ from core.store.trash import Trash, TrashEntry, files_below
 
 
 class TrashBin:
-    """Lists, brings back and deletes what environments and clusters have left behind."""
+    """Implements `TrashApi`."""
 
     def __init__(self, records: Records) -> None:
         self._records = records
         self._trash = Trash(records.store.home)
 
-    def entries(self, name: str | None = None) -> list[TrashEntry]:
-        """The entry with this id, or all of them, newest first. Raises `NotFound` for an unknown id."""
-        self._trash.expire()
-        return self._trash.entries() if name is None else [self._trash.require(name)]
+    async def entries(self, name: str | None = None) -> list[TrashListing]:
+        """The entry with this id, or all of them, newest first."""
+        return [self._described(entry) for entry in self._entries(name)]
 
-    def listed(self) -> list[dict[str, Any]]:
-        """The entries as `trash --json` prints them."""
-        return [
-            {
-                "id": entry.id,
-                "environment": entry.environment,
-                "cluster": entry.cluster or None,
-                "reason": entry.reason,
-                "time": entry.time,
-                "expires": entry.expires,
-                "snapshots": [str(path) for path in files_below(self._trash.directory(entry) / SNAPSHOTS).values()],
-            }
-            for entry in self.entries()
-        ]
-
-    def restore(self, name: str) -> str:
-        """Bring an entry back; returns what is back, and what to do next.
+    async def restore(self, name: str) -> str:
+        """Restore an entry; returns what was restored, and what to do next.
 
         Raises:
             Refusal: its name or its keys are in use, a run is active, or the environment is read-only.
         """
-        (entry,) = self.entries(name)
+        (entry,) = self._entries(name)
         self._records.require_writable(entry.environment)
         with self._records.journal.entry(
             "trash-restore", environment=entry.environment, subject=name, command=f"gondolier trash restore {name}"
-        ) as written:
-            written.text = "\n".join(restore_entry(self._records.store, entry))
-        return written.text
+        ) as journal_entry:
+            journal_entry.text = "\n".join(restore_entry(self._records.store, entry))
+        return journal_entry.text
 
-    def empty(self, entries: Sequence[TrashEntry]) -> str:
-        """Delete these entries for good; returns a sentence."""
+    async def empty(self, names: Sequence[str]) -> str:
+        """Delete these entries permanently; returns a message."""
+        entries = [self._trash.require(name) for name in names]
         for entry in entries:
             with self._records.journal.entry(
                 "trash-empty",
@@ -63,3 +48,13 @@ class TrashBin:
             ):
                 self._trash.delete(entry)
         return f"deleted for good: {', '.join(entry.id for entry in entries)}" if entries else "the trash is empty"
+
+    def _entries(self, name: str | None = None) -> list[TrashEntry]:
+        """The entry with this id, or all of them, newest first. Raises `NotFound` for an unknown id."""
+        self._trash.expire()
+        return self._trash.entries() if name is None else [self._trash.require(name)]
+
+    def _described(self, entry: TrashEntry) -> TrashListing:
+        snapshots = tuple(map(str, files_below(self._trash.directory(entry) / SNAPSHOTS).values()))
+        cluster = entry.cluster or None
+        return TrashListing(entry.id, entry.environment, cluster, entry.reason, entry.time, entry.expires, snapshots)

@@ -1,4 +1,4 @@
-"""Regular care of an environment, for the command line and its timers."""
+"""Regular maintenance of an environment, and the rotation of its keys."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from core.environment.backups.writing import write_scheduled_backup
 from core.environment.maintenance import Jobs, health_result, renewal_due
 from core.environment.rotation import refuse_rotation, renewal, rotation
 from core.environment.status.summary import live_status
-from core.operations.journal import OpenEntry
+from core.operations.journaling import OpenEntry
 from core.support.errors import NotFound, Refusal, Trouble
 
 
 class Maintenance:
-    """Saves, renews and checks. Its runs are those of `foreground`, so that they can be cancelled there."""
+    """Implements `MaintenanceApi`; its runs are those of `foreground`, so that they can be cancelled there."""
 
     def __init__(self, records: Records, foreground: ForegroundRuns) -> None:
         self._records = records
@@ -37,7 +37,7 @@ class Maintenance:
         with self._records.journal.entry(
             "maintain", environment=environment, subject=environment, command=command
         ) as entry:
-            async with self._records.context(declared) as context:
+            async with self._records.context(declared, interactive=False) as context:
                 context.keep_as_installed()
                 outcome = await self._do(Jobs(context, printer, keep), destination, entry)
             entry.text = outcome.message
@@ -94,7 +94,7 @@ class Maintenance:
             return False
         return True
 
-    async def rotate(self, environment: str, cluster: str, what: str, printer: Printer) -> Outcome:
+    async def rotate(self, environment: str, cluster: str, keys: str, printer: Printer) -> Outcome:
         """Exchange the authorities or the encryption key of a cluster, or of all clusters.
 
         Raises:
@@ -107,9 +107,9 @@ class Maintenance:
         self._refuse_change(environment, [cluster, *names])
         target = f"{environment}/{cluster}" if cluster else environment
         with self._records.journal.entry(
-            f"rotate-{what}", environment=environment, subject=target, command=f"gondolier rotate {target} {what}"
+            f"rotate-{keys}", environment=environment, subject=target, command=f"gondolier rotate {target} {keys}"
         ) as entry:
             async with self._records.context(declared) as context:
                 context.keep_as_installed()
                 await refuse_rotation(context)
-                return await self._foreground.execute(context, rotation(context, what, names), printer, entry)
+                return await self._foreground.execute(context, rotation(context, keys, names), printer, entry)

@@ -1,4 +1,4 @@
-"""Answers which versions of software are known and installed, and accepts newer version tables."""
+"""Lists the known and installed software versions, and accepts newer version tables."""
 
 from __future__ import annotations
 
@@ -21,13 +21,13 @@ from core.support.errors import Trouble
 
 
 class Versions:
-    """The version table, and the clusters that it applies to."""
+    """Implements `VersionsApi`."""
 
     def __init__(self, records: Records) -> None:
         self._records = records
         self._home = records.store.home
 
-    def known(self) -> KnownVersions:
+    async def known(self) -> KnownVersions:
         """The known versions and those of all clusters, from the database alone."""
         table = effective_table(self._home)
         clusters = tuple(self._clusters(table))
@@ -53,7 +53,7 @@ class Versions:
         content = await _content(source)
         return content, list_newer(effective_table(self._home), content)
 
-    def accept(self, content: bytes, digest: str) -> None:
+    async def accept(self, content: bytes, digest: str) -> None:
         """Use a table from now on. Raises `Refusal` if it does not have this SHA-256."""
         accept_update(self._home, content, digest)
 

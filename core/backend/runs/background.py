@@ -1,13 +1,12 @@
-"""Plans, background runs, and the history of runs."""
+"""Previews, background runs, and the history of runs."""
 
 from __future__ import annotations
 
 import asyncio
 import builtins
 import os
-from collections.abc import AsyncIterator, Collection, Sequence
-from dataclasses import asdict, replace
-from typing import Any
+from collections.abc import AsyncIterator, Sequence
+from dataclasses import replace
 
 from core.api.home.runs import Preview, RunRecord
 from core.api.status import DeploymentStatus, ReportLine
@@ -15,52 +14,33 @@ from core.backend.documents.drafts import Documents
 from core.backend.records import Records
 from core.backend.runs.actions import action_context
 from core.backend.runs.consent import only_ends_protection, planned_losses, refuse_guarded_removals, refuse_removal
-from core.backend.runs.plan_steps import plan_steps, steps_as_json
 from core.backend.runs.preview import preview_of
 from core.backend.runs.recorded import recorded_run, report_line
 from core.backend.runs.removal import abandon, removal_lines
 from core.engine.events import Event
 from core.engine.lock import require_no_active_run
-from core.engine.plan import plan
 from core.engine.run_socket import follow, request_cancel, request_pause
 from core.engine.step import Loss
 from core.environment.plan.graph import planned_steps
-from core.environment.runs import LIVE, live_graph
+from core.environment.runs import LIVE
 from core.model.environment import Environment
 from core.store.documents import parse_stored
 from core.store.home import private_directory
-from core.support.errors import NotFound, Refusal
+from core.support.errors import Refusal
 from core.support.startup import module_command
+from core.support.user import CALLER_VARIABLE
 
 _PAUSE = 0.1
 """Seconds between two checks whether a started run is recorded."""
 
 
 class Runs:
-    """Implements `RunsApi`, and what the command line asks beside it."""
+    """Implements `RunsApi`."""
 
     def __init__(self, records: Records, documents: Documents) -> None:
         self._records = records
         self._store = records.store
         self._documents = documents
-
-    async def planned(self, environment: str, taken: Collection[str] = ()) -> list[dict[str, Any]]:
-        """The steps of a deployment that takes over the machines `taken`, as `plan --json` prints them."""
-        wanted, _, _ = self._records.document_to_deploy(environment)
-        async with self._records.context(wanted, taken=taken) as context:
-            steps = plan_steps(await planned_steps(context), {})
-            return steps_as_json(steps, simulated=context.cloud.simulated)
-
-    async def planned_action(self, environment: str, place: str, name: str) -> builtins.list[dict[str, Any]]:
-        """The steps of an action, as `action --plan --json` prints them."""
-        self._records.check_action(environment, place, name)
-        async with action_context(self._records, environment, place, name) as context:
-            if name in LIVE:
-                holder, application = self._records.application_host(context.declared, place)
-                planned = await plan(live_graph(context, holder.name, application, name))
-            else:
-                planned = await planned_steps(context)
-            return steps_as_json(plan_steps(planned, {}), simulated=context.cloud.simulated)
 
     async def losses(self, environment: str, component: str = "", action: str = "") -> Sequence[Loss]:
         if action in LIVE:
@@ -104,7 +84,7 @@ class Runs:
         """Start a command in the background; returns when its run is recorded.
 
         Raises:
-            Refusal: it ended before, with its last words.
+            Refusal: it ended before, with its last message.
         """
         # Before the log is emptied, which is that of the active run.
         require_no_active_run(self._store, environment)
@@ -118,7 +98,7 @@ class Runs:
                 stdout=output,
                 stderr=output,
                 start_new_session=True,
-                env=os.environ | {"GONDOLIER_HOME": str(self._store.home)},
+                env=os.environ | {"GONDOLIER_HOME": str(self._store.home), CALLER_VARIABLE: self._store.caller},
             )
         # A process that ends before its deployment is recorded says why in its output.
         while self._store.deployments.latest(environment) == known:
@@ -133,19 +113,6 @@ class Runs:
             DeploymentStatus(entry.number, entry.action, entry.state, entry.started, entry.ended, entry.owner)
             for entry in self._store.deployments.list(environment)
         ]
-
-    async def history(self, environment: str, number: int | None) -> Any:
-        """The deployments as a list, or one with its document and report, as `history --json` prints them."""
-        label = {"simulated": self._records.status(self._records.record(environment)).simulated}
-        if number is None:
-            return [asdict(entry) | label for entry in await self.list(environment)]
-        found = next((entry for entry in self._store.deployments.list(environment) if entry.number == number), None)
-        if found is None:
-            raise NotFound(f"there is no deployment {number} in environment {environment}")
-        lines = self._store.lines.after(found.id)
-        report = [{"time": ln.time, "component": ln.component, "level": ln.level, "text": ln.text} for ln in lines]
-        head = DeploymentStatus(found.number, found.action, found.state, found.started, found.ended, found.owner)
-        return asdict(head) | label | {"document": found.document, "report": report}
 
     async def preview(self, environment: str) -> Preview:
         wanted, _, _ = self._records.document_to_deploy(environment)
@@ -166,13 +133,14 @@ class Runs:
             yield event
 
     async def record(self, environment: str, number: int) -> RunRecord:
-        store = self._store
-        return recorded_run(store, store.deployments.numbered(environment, number))
+        self._records.record(environment)
+        return recorded_run(self._store, self._store.deployments.numbered(environment, number))
 
     async def component_lines(self, environment: str, component: str) -> Sequence[ReportLine]:
         return [report_line(line) for line in self._store.lines.of_component(environment, component)]
 
     async def destroy(self, environment: str) -> None:
+        self._records.record(environment)
         await self._spawn(environment, "destroy", environment, "--yes")
 
     async def removal(self, environment: str, action: str = "destroy") -> Sequence[str]:

@@ -20,7 +20,7 @@ from core.support.errors import Refusal, Trouble
 
 def with_need(records: Records, environment: str, given: Consent) -> Consent:
     """The consent, marked as needed if the environment is protected or a user can be asked."""
-    needed = given.needed or records.ask_losses is not None or is_protected(records.store, environment)
+    needed = given.needed or records.prompts is not None or is_protected(records.store, environment)
     return replace(given, needed=needed)
 
 
@@ -46,8 +46,8 @@ async def consent_to(records: Records, environment: str, losses: Sequence[Loss],
     """
     consent = replace(with_need(records, environment, given), planned=(*given.planned, *losses))
     protected = is_protected(records.store, environment)
-    if (missing := consent.missing(losses)) and records.ask_losses is not None and not protected:
-        consent = replace(consent, names=consent.names | {*await records.ask_losses(missing)})
+    if (missing := consent.missing(losses)) and records.prompts is not None and not protected:
+        consent = replace(consent, names=consent.names | {*await records.prompts.losses(missing)})
     if missing := consent.missing(losses):
         raise _not_accepted(environment, missing, losses, protected=protected)
     return consent

@@ -7,11 +7,11 @@ from dataclasses import replace
 
 from core.actions import Selection, action, guardrails
 from core.api.objects import ClusterRef, Target
+from core.backend.guards import read_guardrails
 from core.backend.records import Records
 from core.environment.context import EnvironmentContext
 from core.environment.plan.replacements import replacement_groups
 from core.kube.tables.kinds import NODE
-from core.operations.guards import read_guardrails
 from core.operations.guards.removals import removed_by
 from core.support.errors import Refusal, Trouble
 

@@ -16,6 +16,7 @@ from core.backend.runs.outcome import outcome_of
 from core.backend.runs.removal import forget
 from core.engine.consent import CONSENT_NOT_REQUIRED, Consent, NotAccepted
 from core.engine.events import StepReported
+from core.engine.lock import live_holder, require_no_active_run
 from core.engine.run import Run
 from core.environment.context import EnvironmentContext
 from core.environment.machine_ownership import refuse_destruction, refuse_foreign_machines
@@ -30,35 +31,48 @@ from core.environment.runs import (
     scaling,
 )
 from core.model.document import dump
-from core.operations.journal import OpenEntry
+from core.operations.journaling import OpenEntry
 from core.store.environments import EnvironmentRecord
 from core.store.replacements import clear_replacement, is_replacement_pending
 from core.support.errors import Refusal, Trouble
 
 
 class ForegroundRuns:
-    """Runs deployments, actions and removals in this process, and records each in the journal."""
+    """Implements `ForegroundApi`."""
 
     def __init__(self, records: Records) -> None:
         self._records = records
         self._run: Run | None = None
 
-    def cancel(self) -> bool:
-        """Stop the run in an orderly way, the second time at once; False if none has started."""
+    async def check_deployable(self, environment: str) -> None:
+        require_no_active_run(self._records.store, environment)
+        if self._records.store.environments.get(environment):
+            self._records.require_writable(environment)
+            self._records.refuse_guarded("deploy", environment, "")
+
+    async def lock_holder(self, environment: str) -> int | None:
+        holder = live_holder(self._records.store, environment)
+        return holder.pid if holder else None
+
+    async def cancel(self) -> bool:
         if self._run is not None:
             self._run.cancel()
         return self._run is not None
 
     async def deploy(
-        self, environment: str, printer: Printer, taken: Collection[str] = (), consent: Consent = CONSENT_NOT_REQUIRED
+        self,
+        environment: str,
+        printer: Printer,
+        take_over: Collection[str] = (),
+        consent: Consent = CONSENT_NOT_REQUIRED,
     ) -> Outcome:
-        """Deploy the draft, or the deployed document again; `taken` are the names of machines to take over."""
+        """Deploy the draft, or the deployed document again."""
         records = self._records
         base = records.record(environment).version
         wanted, text, draft = records.document_to_deploy(environment)
         with records.journal_entry("deploy", environment) as entry:
             try:
-                async with records.context(wanted, taken=taken) as context:
+                async with records.context(wanted, take_over=take_over) as context:
                     await refuse_early(context)
                     run = deployment(context, text, draft, base=base)
                     return await self.execute(

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import click
 
-from core.cli.backups.transfer import passphrase_option, read_passphrase, tell
-from core.cli.output import say
+from core.cli.backups.passphrase import passphrase_option, read_passphrase
+from core.cli.output import print_progress, say
 from core.cli.running import run
 
 volumes_option = click.option("--volumes", is_flag=True, help="Also save the data of local claims and Docker volumes.")
@@ -22,4 +22,4 @@ volumes_option = click.option("--volumes", is_flag=True, help="Also save the dat
 def backup(target: str, file: Path, volumes: bool, passphrase_file: Path | None) -> None:
     """Save an environment with its keys and the state of its clusters to a new FILE, encrypted with a passphrase."""
     passphrase = partial(read_passphrase, passphrase_file, new=True)
-    say(run(lambda backend: backend.transfer.backup(target, file, passphrase, tell, with_volumes=volumes)))
+    say(run(lambda backend: backend.transfer.backup(target, file, passphrase, print_progress, with_volumes=volumes)))

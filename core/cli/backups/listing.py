@@ -1,20 +1,20 @@
-"""`gondolier backups`: lists backups, and proves that they open."""
+"""`gondolier backups`: lists and verifies backups."""
 
 from __future__ import annotations
 
 import time
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import click
 
-from core.cli.backups.transfer import passphrase_option, read_passphrase
+from core.cli.backups.passphrase import passphrase_option, read_passphrase
 from core.cli.output import columns, say
 from core.cli.running import FAILED, json_option, print_json, run, stop
 
 if TYPE_CHECKING:
-    from core.backend import Backend
-    from core.environment.backups.listing import ListedBackup
+    from core.api.home.backups import BackupFile
 
 _HEADER = ("FILE", "ENVIRONMENT", "WRITTEN", "SIZE", "CLUSTERS", "VOLUMES", "STATE")
 
@@ -31,18 +31,8 @@ def backups(places: tuple[Path, ...], verify: bool, passphrase_file: Path | None
 
     Exits with 1 if a file has a problem, or if there is none to verify.
     """
-
-    async def work(backend: Backend) -> list[ListedBackup]:
-        from core.environment.backups.listing import list_backups
-        from core.environment.backups.verification import verify_backup
-
-        listed = list_backups(places)
-        if not (verify and listed):
-            return listed
-        passphrase = await read_passphrase(passphrase_file, new=False)
-        return [verify_backup(backup, passphrase) for backup in listed]
-
-    listed = run(work)
+    passphrase = partial(read_passphrase, passphrase_file, new=False) if verify else None
+    listed = run(lambda backend: backend.transfer.backups(places, passphrase))
     if as_json:
         print_json([_as_json(backup, verify) for backup in listed])
     elif listed:
@@ -53,7 +43,7 @@ def backups(places: tuple[Path, ...], verify: bool, passphrase_file: Path | None
         stop(FAILED, *problems)
 
 
-def _row(backup: ListedBackup, verify: bool) -> tuple[str, ...]:
+def _row(backup: BackupFile, verify: bool) -> tuple[str, ...]:
     size, state = f"{backup.size / 1e6:.1f} MB", "failed" if backup.problem else "verified" if verify else "unverified"
     if (label := backup.label) is None:
         return str(backup.path), "?", "?", size, "?", "?", state
@@ -69,7 +59,7 @@ def _row(backup: ListedBackup, verify: bool) -> tuple[str, ...]:
     )
 
 
-def _as_json(backup: ListedBackup, verify: bool) -> dict[str, Any]:
+def _as_json(backup: BackupFile, verify: bool) -> dict[str, Any]:
     label = backup.label
     return {
         "file": str(backup.path),

@@ -7,15 +7,16 @@ from typing import TYPE_CHECKING
 
 import click
 
+from core.api.home.maintenance import Destination, Retention
 from core.cli.backups.backup import volumes_option
-from core.cli.backups.transfer import passphrase_option, read_passphrase
+from core.cli.backups.passphrase import passphrase_option, read_passphrase
 from core.cli.output import printer
-from core.cli.running import json_option, run_here
+from core.cli.running import json_option, run_foreground
 
 if TYPE_CHECKING:
+    from core.api.backend import BackendApi
     from core.api.home.foreground import Outcome
     from core.api.home.printer import Printer
-    from core.backend import Backend
 
 
 @click.command()
@@ -43,13 +44,10 @@ def maintain(
     if to is None and (volumes or passphrase_file):
         raise click.UsageError("--volumes and --passphrase-file are for a backup: name its directory with --to")
 
-    async def work(backend: Backend, out: Printer) -> Outcome:
-        from core.api.home.maintenance import Destination, Retention
-
-        backend.records.ask = None
+    async def work(backend: BackendApi, out: Printer) -> Outcome:
         destination = None
         if to is not None:
-            destination = Destination(to, await read_passphrase(passphrase_file, new=True, asking=False), volumes)
+            destination = Destination(to, await read_passphrase(passphrase_file, new=True, interactive=False), volumes)
         return await backend.maintenance.maintain(environment, out, Retention(keep, days), destination)
 
-    run_here(work, printer(as_json=as_json))
+    run_foreground(work, printer(as_json=as_json))

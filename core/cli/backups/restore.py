@@ -2,19 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 
-from core.cli.backups.transfer import passphrase_option, read_passphrase
+from core.cli.backups.passphrase import passphrase_option, read_passphrase
 from core.cli.consent import accept_loss_option
 from core.cli.output import printer
-from core.cli.running import json_option, require_name, run, run_here
-
-if TYPE_CHECKING:
-    from core.backend import Backend
-    from core.environment.backups.restore_source import RestoreSource
+from core.cli.running import json_option, require_name, run, run_foreground
 
 
 @click.command()
@@ -39,12 +36,13 @@ def restore(
 
     FILE is a backup, or a snapshot that this home has taken.
     """
-    source = run(lambda backend: _source(backend, file, passphrase_file, with_volumes=not no_volumes))
+    passphrase = partial(read_passphrase, passphrase_file, new=False)
+    point = run(lambda backend: backend.restores.restore_point(file, passphrase, with_volumes=not no_volumes))
     if not yes:
-        lines = run(lambda backend: backend.restores.describe_restore(source, accepted, roll_back=roll_back))
-        _confirm(lines, source.environment, "restore")
-    run_here(
-        lambda backend, out: backend.restores.restore(source, out, accepted, roll_back=roll_back),
+        lines = run(lambda backend: backend.restores.describe_restore(point, accepted, roll_back=roll_back))
+        _confirm(lines, point.environment, "restore")
+    run_foreground(
+        lambda backend, out: backend.restores.restore(point, out, accepted, roll_back=roll_back),
         printer(as_json=as_json),
     )
 
@@ -60,23 +58,11 @@ def recover(target: str, yes: bool, accepted: tuple[str, ...], as_json: bool) ->
     if not yes:
         lines = run(lambda backend: backend.restores.describe_recovery(environment, cluster, accepted))
         _confirm(lines, environment, "recover")
-    run_here(
+    run_foreground(
         lambda backend, out: backend.restores.recover(environment, cluster, out, accepted), printer(as_json=as_json)
     )
 
 
-async def _source(backend: Backend, file: Path, passphrase_file: Path | None, *, with_volumes: bool) -> RestoreSource:
-    from core.environment.backups.importing import UnlockedExport, verify_checksum
-    from core.environment.backups.restore_source import backup_source, snapshot_source
-
-    if source := snapshot_source(backend.store, file):
-        return source
-    return backup_source(
-        UnlockedExport(verify_checksum(file), await read_passphrase(passphrase_file, new=False)),
-        with_volumes=with_volumes,
-    )
-
-
-def _confirm(consequences: list[str], environment: str, action: str) -> None:
+def _confirm(consequences: Sequence[str], environment: str, action: str) -> None:
     question = f"Type the environment's name to {action} it ({environment})"
     require_name(environment, question, consequences, "nothing was changed")

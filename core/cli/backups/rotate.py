@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING
 import click
 
 from core.cli.output import printer
-from core.cli.running import json_option, run_here
+from core.cli.running import json_option, run_foreground
 
 if TYPE_CHECKING:
+    from core.api.backend import BackendApi
     from core.api.home.foreground import Outcome
     from core.api.home.printer import Printer
-    from core.backend import Backend
 
 
 @click.command()
@@ -26,7 +26,7 @@ def rotate(target: str, what: str, as_json: bool) -> None:
     """
     environment, _, cluster = target.partition("/")
 
-    async def work(backend: Backend, out: Printer) -> Outcome:
+    async def work(backend: BackendApi, out: Printer) -> Outcome:
         return await backend.maintenance.rotate(environment, cluster, what, out)
 
-    run_here(work, printer(as_json=as_json))
+    run_foreground(work, printer(as_json=as_json))

@@ -3,54 +3,44 @@
 from __future__ import annotations
 
 import time
-from typing import TYPE_CHECKING, Any
+from dataclasses import asdict
 
 import click
 
+from core.api.home.trash import TrashListing
+from core.cli.command_group import HelpGroup
 from core.cli.output import columns, say
 from core.cli.running import json_option, print_json, require_name, run
 
-if TYPE_CHECKING:
-    from core.backend import Backend
-    from core.store.trash import TrashEntry
 
-
-@click.group(invoke_without_command=True)
+@click.group(cls=HelpGroup, invoke_without_command=True)
 @json_option
 @click.pass_context
 def trash(context: click.Context, as_json: bool) -> None:
     """List the keys and snapshots that environments and clusters have left behind; they are kept for 30 days."""
     if context.invoked_subcommand:
         return
-
-    async def work(backend: Backend) -> list[dict[str, Any]]:
-        return backend.trash.listed()
-
-    entries = run(work)
+    entries = run(lambda backend: backend.trash.entries())
     if as_json:
-        print_json(entries)
+        print_json([asdict(entry) for entry in entries])
         return
     head = ["id", "environment", "cluster", "reason", "time", "expires", "snapshots"]
     for line in columns([head, *map(_row, entries)]) if entries else ["the trash is empty"]:
         say(line)
 
 
-def _row(entry: dict[str, Any]) -> list[str]:
-    moment = time.strftime("%Y-%m-%d %H:%M", time.localtime(entry["time"]))
-    expires = time.strftime("%Y-%m-%d", time.localtime(entry["expires"]))
-    names = entry["id"], entry["environment"], entry["cluster"] or "–", entry["reason"]
-    return [*names, moment, expires, str(len(entry["snapshots"]))]
+def _row(entry: TrashListing) -> list[str]:
+    moment = time.strftime("%Y-%m-%d %H:%M", time.localtime(entry.time))
+    expires = time.strftime("%Y-%m-%d", time.localtime(entry.expires))
+    names = entry.id, entry.environment, entry.cluster or "–", entry.reason
+    return [*names, moment, expires, str(len(entry.snapshots))]
 
 
 @trash.command()
 @click.argument("name", metavar="ID")
 def restore(name: str) -> None:
     """Bring the entry ID back; where its machines are gone, the next deployment creates them."""
-
-    async def work(backend: Backend) -> str:
-        return backend.trash.restore(name)
-
-    say(run(work))
+    say(run(lambda backend: backend.trash.restore(name)))
 
 
 @trash.command()
@@ -58,19 +48,12 @@ def restore(name: str) -> None:
 @click.option("--yes", is_flag=True, help="Do not ask.")
 def empty(name: str | None, yes: bool) -> None:
     """Delete the entry ID, or all entries, for good."""
-
-    async def chosen(backend: Backend) -> list[TrashEntry]:
-        return backend.trash.entries(name)
-
-    async def work(backend: Backend) -> str:
-        return backend.trash.empty(entries)
-
-    entries = run(chosen)
+    entries = run(lambda backend: backend.trash.entries(name))
     if entries and not yes:
         _confirm(entries, name or "all")
-    say(run(work))
+    say(run(lambda backend: backend.trash.empty([entry.id for entry in entries])))
 
 
-def _confirm(entries: list[TrashEntry], word: str) -> None:
+def _confirm(entries: Sequence[TrashListing], word: str) -> None:
     losses = [f"{entry.id}: the keys and snapshots of {entry.subject}, which was {entry.reason}" for entry in entries]
     require_name(word, f"Type {word} to delete this for good", losses, "nothing was deleted")

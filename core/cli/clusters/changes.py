@@ -18,7 +18,7 @@ from core.support.errors import NotFound
 from core.support.periods import parse_period
 
 if TYPE_CHECKING:
-    from core.backend import Backend
+    from core.api.backend import BackendApi
 
 
 @click.command()
@@ -36,7 +36,7 @@ def changes(places: tuple[str, ...], since: str, as_json: bool) -> None:
     if seconds is None:
         raise click.BadParameter(f"{since!r}: write 90s, 10m, 2h or 7d", param_hint="--since")
 
-    async def work(backend: Backend) -> list[Timeline]:
+    async def work(backend: BackendApi) -> list[Timeline]:
         known = await backend.live.clusters()
         queries = [place_query(place, known, seconds) for place in places]
         if not queries:
@@ -53,19 +53,17 @@ def changes(places: tuple[str, ...], since: str, as_json: bool) -> None:
     _tell_troubles(found)
 
 
-async def _read_named(backend: Backend, query: ChangesQuery) -> Timeline:
+async def _read_named(backend: BackendApi, query: ChangesQuery) -> Timeline:
     """The changes of a place; a namespace that does not exist is misspelt, unless something is remembered of it."""
-    from core.kube.objects.editing import require_namespace
-
     timeline = await backend.changes.read(query)
     remembered = {change.namespace for change in timeline.changes}
     answering = [source.cluster for source in timeline.sources if not source.away]
     for ref, namespace in product(answering, set(query.namespaces) - remembered):
-        await require_namespace((await backend.connections.client(ref)).cluster, ref, namespace)
+        await backend.tables.require_namespace(ref, namespace)
     return timeline
 
 
-async def _usual(backend: Backend, known: Sequence[ClusterRef], seconds: float) -> ChangesQuery:
+async def _usual(backend: BackendApi, known: Sequence[ClusterRef], seconds: float) -> ChangesQuery:
     """The clusters of all environments, or kubectl's current context where there are none."""
     ours = tuple(ref for ref in known if not ref.context)
     current = () if ours else tuple(one for one in await backend.contexts.list() if one.current)

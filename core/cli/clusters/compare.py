@@ -16,7 +16,7 @@ from core.cli.output import columns, say
 from core.cli.running import FAILED, json_option, print_json, run, stop
 
 if TYPE_CHECKING:
-    from core.backend import Backend
+    from core.api.backend import BackendApi
 
 DIFFERENT = 6
 """The exit code if the namespaces differ; 1 says that they could not be compared."""
@@ -33,7 +33,7 @@ def compare(left: str, right: str, as_json: bool) -> None:
     """
     places = _place(left), _place(right)
 
-    async def work(backend: Backend) -> tuple[list[ObjectPair], list[Unread]]:
+    async def work(backend: BackendApi) -> tuple[list[ObjectPair], list[Unread]]:
         found = [progress async for progress in backend.comparison.namespaces(*places)]
         pairs = [pair for progress in found for pair in progress.pairs if not pair.equal]
         return sorted(pairs, key=_order), [unread for progress in found for unread in progress.unread]

@@ -16,7 +16,7 @@ from core.cli.output import say
 from core.cli.running import FAILED, run, stop
 
 if TYPE_CHECKING:
-    from core.backend import Backend
+    from core.api.backend import BackendApi
 
 
 @click.command()
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 def incident(place: str, name: str, output: Path | None) -> None:
     """Save everything about an object or a namespace in one Markdown file, with the secrets in it hidden."""
 
-    async def work(backend: Backend) -> tuple[Target, Incident]:
+    async def work(backend: BackendApi) -> tuple[Target, Incident]:
         target = await _target(backend, place, name)
         return target, await backend.incidents.report(target)
 
@@ -45,7 +45,7 @@ def incident(place: str, name: str, output: Path | None) -> None:
     say(report.caveat, err=True)
 
 
-async def _target(backend: Backend, place: str, name: str) -> Target:
+async def _target(backend: BackendApi, place: str, name: str) -> Target:
     """The object that is named, or the namespace."""
     query = place_query(place, await backend.live.clusters(), 0)
     if len(query.clusters) > 1:
@@ -54,7 +54,7 @@ async def _target(backend: Backend, place: str, name: str) -> Target:
     kind, slash, object_name = name.partition("/")
     if name and not (slash and object_name):
         raise click.UsageError(f"{name!r}: expected KIND/NAME, for example deployment/web")
-    found = await (await backend.connections.client(cluster)).kinds.find(kind or "namespaces")
+    found = await backend.tables.kind(cluster, kind or "namespaces")
     if not name:
         return Target(cluster, found, namespace)
     return Target(cluster, found, object_name, namespace if found.namespaced else "")

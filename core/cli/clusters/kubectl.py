@@ -1,4 +1,4 @@
-"""`gondolier kubectl` and `gondolier exec`: the user's own programs with access to a cluster."""
+"""`gondolier kubectl`, `exec` and `kubeconfig`: the user's own programs with access to a cluster."""
 
 from __future__ import annotations
 
@@ -12,11 +12,12 @@ from typing import TYPE_CHECKING
 
 import click
 
+from core.cli.output import print_data
 from core.cli.prompts import at_terminal
-from core.cli.running import REFUSED, place_of, run, stop
+from core.cli.running import REFUSED, run, split_target, stop
 
 if TYPE_CHECKING:
-    from core.backend import Backend
+    from core.api.backend import BackendApi
 
 _OWN_WORDS = {"ignore_unknown_options": True, "allow_interspersed_args": False}
 """Every option after the cluster belongs to the program."""
@@ -47,14 +48,14 @@ def exec_(target: str, program: str, words: tuple[str, ...]) -> None:
 
 
 def _run_program(target: str, words: Sequence[str]) -> None:
-    """Exit with the program's status; the way to the cluster is open as long as it runs."""
-    environment, cluster = place_of(target)
+    """Exit with the program's status; the tunnel to the cluster is open as long as it runs."""
+    environment, cluster = split_target(target)
     found = shutil.which(words[0])
     if found is None:
         stop(REFUSED, f"refused: {words[0]} is not installed on this computer, or not in a directory of $PATH")
 
-    async def work(backend: Backend) -> int:
-        async with backend.clusters.kubeconfig_file(environment, cluster) as path:
+    async def work(backend: BackendApi) -> int:
+        async with backend.kubeconfigs.file(environment, cluster) as path:
             return await _ended([found, *words[1:]], {**os.environ, "KUBECONFIG": str(path)})
 
     sys.exit(run(work))
@@ -78,3 +79,11 @@ async def _pass_on(received: asyncio.Queue[signal.Signals], process: asyncio.sub
         # The terminal sends Ctrl-C to the program as well.
         if number != signal.SIGINT or not at_terminal():
             process.send_signal(number)
+
+
+@click.command()
+@click.argument("target", metavar="ENVIRONMENT/CLUSTER")
+def kubeconfig(target: str) -> None:
+    """Print an administrator's kubeconfig of a cluster; it holds a private key."""
+    environment, cluster = split_target(target)
+    print_data(run(lambda backend: backend.kubeconfigs.text(environment, cluster)))

@@ -14,7 +14,7 @@ from core.cli.running import json_option, print_json, run
 from core.support.errors import NotFound, Refusal
 
 if TYPE_CHECKING:
-    from core.backend import Backend
+    from core.api.backend import BackendApi
 
 _FORM = "write @CONTEXT/NAMESPACE/KIND/NAME or ENVIRONMENT/CLUSTER/NAMESPACE/KIND/NAME, without a namespace for a node"
 
@@ -25,7 +25,7 @@ _FORM = "write @CONTEXT/NAMESPACE/KIND/NAME or ENVIRONMENT/CLUSTER/NAMESPACE/KIN
 def why(place: str, as_json: bool) -> None:
     """Say why an object of a cluster is not healthy, for example `why @prod/payments/pod/web-1`."""
 
-    async def work(backend: Backend) -> Diagnosis:
+    async def work(backend: BackendApi) -> Diagnosis:
         return await backend.diagnosis.explain(await _target(backend, place))
 
     found = run(work)
@@ -36,8 +36,8 @@ def why(place: str, as_json: bool) -> None:
         say(line)
 
 
-async def _target(backend: Backend, place: str) -> Target:
-    """The object that this text names; the kind decides whether a namespace stands before it."""
+async def _target(backend: BackendApi, place: str) -> Target:
+    """The object that this text names; the kind decides whether a namespace precedes it."""
     if place.startswith(CONTEXT):
         known = [one.cluster for one in await backend.contexts.list()]
     else:
@@ -46,9 +46,9 @@ async def _target(backend: Backend, place: str) -> Target:
     *before, word, name = rest if len(rest) > 1 else ("", "")
     if not word or not name:
         raise Refusal(f"{place} names no object", fix=_FORM)
-    kind = await (await backend.connections.client(ref)).kinds.find(word)
+    kind = await backend.tables.kind(ref, word)
     if len(before) != int(kind.namespaced):
-        needed = "stands in a namespace" if kind.namespaced else "stands in no namespace"
+        needed = "needs a namespace" if kind.namespaced else "has no namespace"
         raise Refusal(f"{place}: a {kind.kind} {needed}", fix=_FORM)
     return Target(ref, kind, name, before[0] if before else "")
 

@@ -7,15 +7,16 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from core.cli.command_group import HelpGroup
 from core.cli.output import columns, say
 from core.cli.running import json_option, print_json, run
 
 if TYPE_CHECKING:
-    from core.backend import Backend
+    from core.api.backend import BackendApi
     from core.model.catalogue.entry import Entry, Parameter
 
 
-@click.group(invoke_without_command=True)
+@click.group(cls=HelpGroup, invoke_without_command=True)
 @click.option("--category", help="Only entries of this category.")
 @click.option("--tag", help="Only entries with this tag.")
 @click.option("--text", help="Only entries with these words in name, description or tags.")
@@ -26,7 +27,7 @@ def catalogue(context: click.Context, category: str | None, tag: str | None, tex
     if context.invoked_subcommand is not None:
         return
 
-    async def work(backend: Backend) -> tuple[list[Entry], list[str]]:
+    async def work(backend: BackendApi) -> tuple[list[Entry], list[str]]:
         return backend.catalogue.entries(category, tag, text), backend.catalogue.troubles()
 
     found, troubles = run(work)
@@ -47,10 +48,8 @@ def catalogue(context: click.Context, category: str | None, tag: str | None, tex
 def show(entry: str, as_json: bool) -> None:
     """Show ENTRY and its parameters."""
 
-    async def work(backend: Backend) -> Entry:
-        from core.backend.documents.adding import entry_of
-
-        return entry_of(entry)
+    async def work(backend: BackendApi) -> Entry:
+        return backend.catalogue.entry(entry)
 
     found = run(work)
     if as_json:
@@ -73,12 +72,11 @@ def show(entry: str, as_json: bool) -> None:
 def add(environment: str, entry: str, given: tuple[str, ...], name: str | None, **where: Any) -> None:
     """Add ENTRY, and what it needs, to ENVIRONMENT's draft."""
 
-    async def work(backend: Backend) -> str:
-        from core.backend.documents.adding import entry_of
+    async def work(backend: BackendApi) -> str:
         from core.model.catalogue.composition import AdditionRequest
         from core.model.catalogue.parameters import parse_parameter
 
-        found = entry_of(entry)
+        found = backend.catalogue.entry(entry)
         parameters = {key: parse_parameter(found, key, value) for key, value in map(_pair, given)}
         order = AdditionRequest(found, name or entry, parameters=parameters, **where)
         return await backend.catalogue.add(environment, order)

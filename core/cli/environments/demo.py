@@ -11,11 +11,11 @@ import click
 from core.api.home.printer import Printer
 from core.cli.environments.samples import DEMO
 from core.cli.output import PlainPrinter, columns, say
-from core.cli.running import WRONG_USAGE, run, run_here, stop
+from core.cli.running import WRONG_USAGE, run, run_foreground, stop
 
 if TYPE_CHECKING:
+    from core.api.backend import BackendApi
     from core.api.home.foreground import Outcome
-    from core.backend import Backend
 
 ENVIRONMENT = "demo"
 """The name in the document."""
@@ -30,7 +30,7 @@ def demo(open_console: Callable[[str], None] | None, headless: bool) -> None:
     Nothing but files of yours and ports of this computer's loopback are used; `gondolier destroy demo` removes it.
     """
     if headless:
-        run_here(_deploy, PlainPrinter())
+        run_foreground(_deploy, PlainPrinter())
     if open_console is None:
         stop(WRONG_USAGE, "the console is not available here; use `gondolier demo --headless`")
     if not (sys.stdin.isatty() and sys.stdout.isatty()):
@@ -39,11 +39,8 @@ def demo(open_console: Callable[[str], None] | None, headless: bool) -> None:
     open_console(ENVIRONMENT)
 
 
-async def _deploy(backend: Backend, printer: Printer) -> Outcome:
+async def _deploy(backend: BackendApi, printer: Printer) -> Outcome:
     """Deploy here, and print the application's addresses."""
-    from core.engine.lock import require_no_active_run
-
-    require_no_active_run(backend.store, ENVIRONMENT)
     await _apply(backend)
     outcome = await backend.foreground.deploy(ENVIRONMENT, printer)
     if outcome.good:
@@ -54,18 +51,14 @@ async def _deploy(backend: Backend, printer: Printer) -> Outcome:
     return outcome
 
 
-async def _begin(backend: Backend) -> None:
+async def _begin(backend: BackendApi) -> None:
     """Start the deployment in the background, unless one is running."""
-    from core.engine.lock import live_holder
-
-    if live_holder(backend.store, ENVIRONMENT) is None:
+    if await backend.foreground.lock_holder(ENVIRONMENT) is None:
         await _apply(backend)
         await backend.runs.deploy(ENVIRONMENT)
 
 
-async def _apply(backend: Backend) -> None:
+async def _apply(backend: BackendApi) -> None:
     """Save the sample as the draft, unless its deployment would be refused."""
-    if backend.store.environments.get(ENVIRONMENT):
-        backend.records.require_writable(ENVIRONMENT)
-        backend.records.refuse_guarded("deploy", ENVIRONMENT, "")
+    await backend.foreground.check_deployable(ENVIRONMENT)
     await backend.documents.apply(DEMO.read_text(encoding="utf-8"), str(DEMO))

@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 import time
+from contextlib import suppress
 from typing import TYPE_CHECKING
 
 import click
 
 from core.cli.output import columns, print_data, say
 from core.cli.running import NOT_FOUND, run, stop
+from core.support.errors import NotFound
 
 if TYPE_CHECKING:
-    from core.backend import Backend
-    from core.store.drafts import Draft
+    from core.api.backend import BackendApi
 
 
 @click.command()
@@ -20,24 +21,21 @@ if TYPE_CHECKING:
 @click.argument("author", required=False)
 def drafts(environment: str, author: str | None) -> None:
     """List the drafts of ENVIRONMENT, or print the draft of AUTHOR."""
-
-    async def work(backend: Backend) -> list[Draft]:
-        return await backend.documents.drafts(environment)
-
-    found = run(work)
+    found = run(lambda backend: backend.documents.drafts(environment))
     if author is not None:
         draft = next((one for one in found if one.author == author), None)
         if draft is None:
             stop(NOT_FOUND, f"{author} has no draft of environment {environment}")
-        print_data(draft.document)
+        print_data(draft.text)
         return
     rows = [[one.author, f"version {one.base}", time.strftime("%F %T", time.localtime(one.updated))] for one in found]
     for line in columns([["author", "made from", "when"], *rows]):
         say(line)
 
 
-async def tell_drafts(backend: Backend, environment: str) -> None:
+async def print_draft_notes(backend: BackendApi, environment: str) -> None:
     """Warn on standard error about drafts that a plan or a deployment ignores."""
-    if backend.store.environments.get(environment) is not None:
+    # The command itself reports a missing environment.
+    with suppress(NotFound):
         for note in (await backend.documents.state(environment)).notes:
             say(f"note: {note}", err=True)

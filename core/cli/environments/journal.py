@@ -16,7 +16,7 @@ from core.cli.running import json_option, print_json, run
 from core.support.errors import NotFound
 
 if TYPE_CHECKING:
-    from core.backend import Backend
+    from core.api.backend import BackendApi
 
 
 @click.command()
@@ -31,11 +31,11 @@ def journal(environment: str, text: str, failed: bool, most: int, as_json: bool)
     """List the operations on ENVIRONMENT, or on all environments, newest first."""
     query = JournalQuery(environment, result="failed" if failed else None, text=text, most=most)
 
-    async def work(backend: Backend) -> Sequence[JournalEntry]:
+    async def work(backend: BackendApi) -> Sequence[JournalEntry]:
         # A destroyed environment has entries still.
-        if environment and not await backend.live.journal(JournalQuery(environment, most=1)):
+        if environment and not await backend.journal.find(JournalQuery(environment, most=1)):
             await _require_place(backend, environment)
-        return await backend.live.journal(query)
+        return await backend.journal.find(query)
 
     found = run(work)
     if as_json:
@@ -52,19 +52,19 @@ def journal(environment: str, text: str, failed: bool, most: int, as_json: bool)
 def read_only(environment: str, switch: str) -> None:
     """Make ENVIRONMENT read-only in the console and on the command line, or writable again."""
 
-    async def work(backend: Backend) -> None:
+    async def work(backend: BackendApi) -> None:
         # Fails if the environment does not exist.
-        await backend.runs.list(environment)
-        await backend.live.set_read_only(environment, switch == "on")
+        await backend.environments.get(environment)
+        await backend.guards.set_read_only(environment, switch == "on")
 
     run(work)
     say(f"environment {environment} is {'read-only' if switch == 'on' else 'writable'}")
 
 
-async def _require_place(backend: Backend, name: str) -> None:
+async def _require_place(backend: BackendApi, name: str) -> None:
     """Fail unless there is an environment or a context of this name."""
     if not name.startswith(CONTEXT):
-        await backend.runs.list(name)
+        await backend.environments.get(name)
     elif not any(name == f"{CONTEXT}{context.name}" for context in await backend.contexts.list()):
         raise NotFound(f"there is no context {name} in the kubeconfig", fix="`kubectl config get-contexts` lists them")
 

@@ -1,13 +1,12 @@
-"""Status and history as text."""
+"""Status and resource usage as text."""
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterable
-from typing import Any
 
-from core.api.status import ComponentStatus, EnvironmentStatus, InstanceStatus, UsageStatus, strip_name
+from core.api.status import ComponentStatus, EnvironmentStatus, InstanceStatus, UsageStatus
 from core.cli.output import columns
+from core.support.periods import age_text
 
 _GLYPHS = {"True": "●", "False": "✖", "Unknown": "·"}
 
@@ -42,8 +41,6 @@ def _component(component: ComponentStatus) -> list[str]:
 
 
 def _restarts(instance: InstanceStatus) -> str:
-    from core.support.periods import age_text
-
     last = instance.restarted_seconds
     return f"{instance.restarts} restarts" + ("" if last is None else f" ({age_text(last)} ago)")
 
@@ -57,24 +54,3 @@ def usage_lines(found: Iterable[UsageStatus]) -> list[str]:
 def _usage(usage: UsageStatus) -> list[str]:
     amounts = [f"{number / 1e6:.1f} MB" for number in (usage.memory, usage.memory_limit, usage.received, usage.sent)]
     return [usage.application, f"{usage.cpu:.2f}", *amounts, str(usage.processes)]
-
-
-def history_lines(found: Any) -> list[str]:
-    """A list of deployments, or the report of one."""
-    if isinstance(found, list):
-        rows = [["number", "action", "state", "started", "seconds", "by"], *(_entry(entry) for entry in found)]
-        return columns(rows)
-    return [_told(line["time"], line["component"], line["text"]) for line in found["report"]]
-
-
-def _told(moment: float, component: str, text: str) -> str:
-    return f"{_clock(moment)}  {component:<14} {strip_name(component, text)}"
-
-
-def _entry(entry: dict[str, Any]) -> list[str]:
-    took = f"{entry['ended'] - entry['started']:.0f}" if entry["ended"] else ""
-    return [str(entry["number"]), entry["action"], entry["state"], _clock(entry["started"]), took, entry["owner"]]
-
-
-def _clock(seconds: float) -> str:
-    return time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(seconds))

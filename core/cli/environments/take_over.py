@@ -8,17 +8,17 @@ from typing import TYPE_CHECKING
 import click
 
 from core.api.home.losses import CONSENT_NOT_REQUIRED, Consent
+from core.api.home.ownership import AlreadyOwned
 from core.cli.output import say
 from core.cli.prompts import ask, at_terminal
 
 if TYPE_CHECKING:
+    from core.api.backend import BackendApi
     from core.api.home.foreground import Outcome
     from core.api.home.printer import Printer
-    from core.backend import Backend
 
 take_over_option = click.option(
     "--take-over",
-    "taken",
     metavar="NAME",
     multiple=True,
     help="Use this machine although it belongs to somebody else, which stops everything else on it; or this context "
@@ -27,17 +27,19 @@ take_over_option = click.option(
 
 
 async def deploy_asking(
-    backend: Backend, environment: str, taken: Collection[str], out: Printer, consent: Consent = CONSENT_NOT_REQUIRED
+    backend: BackendApi,
+    environment: str,
+    take_over: Collection[str],
+    out: Printer,
+    consent: Consent = CONSENT_NOT_REQUIRED,
 ) -> Outcome:
     """Deploy; at a terminal, ask for the names of machines to take over.
 
     Raises:
         AlreadyOwned: machines belong to somebody else, and were not named.
     """
-    from core.api.home.ownership import AlreadyOwned
-
     try:
-        return await backend.foreground.deploy(environment, out, taken, consent)
+        return await backend.foreground.deploy(environment, out, take_over, consent)
     except AlreadyOwned as refused:
         if not at_terminal():
             raise
@@ -46,4 +48,4 @@ async def deploy_asking(
         typed = await ask(f"Type the names to take them over ({names}): ")
         if not refused.owners.keys() <= {*typed.replace(",", " ").split()}:
             raise
-        return await backend.foreground.deploy(environment, out, [*taken, *refused.owners], consent)
+        return await backend.foreground.deploy(environment, out, [*take_over, *refused.owners], consent)

@@ -8,26 +8,23 @@ from typing import TYPE_CHECKING
 
 import click
 
+from core.cli.command_group import HelpGroup
 from core.cli.output import columns, say
 from core.cli.running import json_option, print_json, run
 
 if TYPE_CHECKING:
-    from core.api.home.versions import ClusterVersions, KnownVersions
-    from core.backend import Backend
+    from core.api.backend import BackendApi
+    from core.api.home.versions import ClusterVersions
 
 
-@click.group(invoke_without_command=True)
+@click.group(cls=HelpGroup, invoke_without_command=True)
 @json_option
 @click.pass_context
 def versions(context: click.Context, as_json: bool) -> None:
     """List the software versions that Gondolier knows, and those of all clusters; `update` adds newer ones."""
     if context.invoked_subcommand is not None:
         return
-
-    async def work(backend: Backend) -> KnownVersions:
-        return backend.versions.known()
-
-    found = run(work)
+    found = run(lambda backend: backend.versions.known())
     if as_json:
         print_json(asdict(found))
         return
@@ -51,12 +48,12 @@ def update(source: str, digest: str) -> None:
     Without --sha256, only shows what the table would bring.
     """
 
-    async def work(backend: Backend) -> None:
+    async def work(backend: BackendApi) -> None:
         content, newer = await backend.versions.read(source)
         for one in newer:
             say(f"Kubernetes {one.minor}: {one.component} {one.before} → {one.after}")
         if newer:
-            backend.versions.accept(content, digest)
+            await backend.versions.accept(content, digest)
         say("clusters get these versions with their next deployment" if newer else "nothing newer in this table")
 
     run(work)

@@ -13,18 +13,13 @@ from typing import TYPE_CHECKING
 import click
 
 from core.api.home.distributions import BUILDER, DISTRIBUTIONS
-from core.api.home.reports import Level
 from core.cli.output import columns, confirm, prompt, say
 from core.cli.prompts import at_terminal
 from core.cli.running import REFUSED, json_option, print_json, run, stop
 from core.model.schema.versions import VERSIONS
-from core.store.settings import read_settings
-from core.support.errors import Refusal, Trouble
 
 if TYPE_CHECKING:
-    from core.api.home.artifacts import ImageBuild
-    from core.backend import Backend
-    from core.backend.maintenance.orphans import Orphan
+    from core.api.home.orphans import Orphan
 
 
 @click.command(name="orphans")
@@ -48,7 +43,10 @@ def orphans_(
     """List what carries Gondolier's mark in a cloud and belongs to no environment of this home."""
     if (region or project) and not clouds:
         raise click.UsageError("--region and --project are of a cloud that --cloud names")
-    found = run(lambda backend: _found(backend, [(cloud, region, project) for cloud in clouds], ids))
+    from core.model.schema.providers import OpenStack
+
+    providers = [OpenStack(cloud=cloud, region=region, project=project) for cloud in clouds]
+    found = [one for one in run(lambda backend: backend.orphans.find(providers)) if not ids or one.id in ids]
     if as_json:
         print_json([_shown(one) for one in found])
     else:
@@ -59,7 +57,7 @@ def orphans_(
         return
     if not yes and not _confirmed(going):
         stop(REFUSED, "refused: nothing was removed")
-    run(lambda backend: _removed(backend, going))
+    run(lambda backend: backend.orphans.remove(going, lambda text, level="info": say(text, err=True)))
 
 
 def _confirmed(going: Sequence[Orphan]) -> bool:
@@ -70,36 +68,6 @@ def _confirmed(going: Sequence[Orphan]) -> bool:
     say(f"This removes {names} for good, with the data on their machines.", err=True)
     environments = dict.fromkeys(one.environment for one in going)
     return all(prompt(f"Type {name} to remove it") == name for name in environments)
-
-
-Place = tuple[str, str | None, str | None]
-"""A cloud with region and project, None for those of clouds.yaml."""
-
-
-async def _found(backend: Backend, places: Sequence[Place], ids: Sequence[str]) -> list[Orphan]:
-    from core.backend.maintenance.orphans import clouds_of, orphans
-    from core.model.schema.providers import OpenStack
-
-    named = [OpenStack(cloud=cloud, region=region, project=project) for cloud, region, project in places]
-    found = await orphans(backend.store, named or clouds_of(backend.store))
-    return [one for one in found if not ids or one.id in ids]
-
-
-async def _removed(backend: Backend, going: Sequence[Orphan]) -> None:
-    from core.backend.maintenance.orphans import refuse_known, remove_orphan
-
-    for one in going:
-        refuse_known(backend.store, one)
-    try:
-        for one in going:
-            await remove_orphan(backend.store, one, _say)
-    except Refusal as refusal:
-        # Objects may be gone by now, so this is a failure.
-        raise Trouble(refusal.what, where=refusal.where, fix=refusal.fix) from refusal
-
-
-def _say(text: str, level: Level = "info") -> None:
-    say(text, err=True)
 
 
 def _shown(one: Orphan) -> dict[str, object]:
@@ -126,21 +94,9 @@ def _lines(found: Sequence[Orphan]) -> list[str]:
 @click.option("--build", is_flag=True, help=f"Build the image now; needs {BUILDER} of diskimage-builder.")
 def image(directory: Path, minors: Sequence[str], *, arch: str, system: str, build: bool) -> None:
     """Write to DIRECTORY the files from which diskimage-builder builds a cloud image that includes Kubernetes."""
-
-    async def work(backend: Backend) -> ImageBuild:
-        from core.environment.artifacts import open_artifacts
-        from core.machines.artifacts import effective_table
-        from core.providers.openstack.image.build import bake
-
-        if build and shutil.which(BUILDER) is None:
-            raise Refusal(f"{BUILDER} is not installed", fix="pip install diskimage-builder, or leave out --build")
-        artifacts = open_artifacts(read_settings(), effective_table(backend.store.home))
-        try:
-            return await bake(artifacts, directory, minors or VERSIONS, arch, system)
-        finally:
-            await artifacts.close()
-
-    baked = run(work)
+    if build and shutil.which(BUILDER) is None:
+        stop(REFUSED, f"refused: {BUILDER} is not installed – pip install diskimage-builder, or leave out --build")
+    baked = run(lambda backend: backend.artifacts.image(directory, minors or VERSIONS, arch, system))
     say(f"{directory}: {len(baked.artifacts)} artifacts baked, {', '.join(baked.artifacts)}")
     if not build:
         say(f"build the image with: {baked.command}")

@@ -1,4 +1,7 @@
-"""`gondolier simulator`: the process behind the provider `simulated`, and its faults."""
+"""`gondolier simulator`: the process behind the provider `simulated`, and its faults.
+
+The simulator is a test tool of this computer with a socket of its own, so this command does not go through the backend.
+"""
 
 from __future__ import annotations
 
@@ -6,23 +9,27 @@ import asyncio
 import time
 from collections.abc import Awaitable
 from dataclasses import asdict
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import click
 import msgspec
 
 from core.api.local.files import home_directory, prepare
+from core.cli.command_group import HelpGroup
 from core.cli.output import columns, say
-from core.cli.running import FAILED, NOT_FOUND, REFUSED, json_option, print_json, stop
+from core.cli.running import FAILED, NOT_FOUND, REFUSED, json_option, print_json, run, stop
 from core.simulator.client import Client
 from core.simulator.faults import KINDS, FaultKind, Value
 from core.simulator.messages import MachineStatus, SimulatorStatus
 from core.support.errors import Refusal, Trouble
 
+if TYPE_CHECKING:
+    from core.api.backend import BackendApi
+
 Result = TypeVar("Result")
 
 
-@click.group()
+@click.group(cls=HelpGroup)
 def simulator() -> None:
     """Control the simulated machines of this home directory, and inject faults.
 
@@ -93,24 +100,17 @@ async def _started(idle: float | None, pace: float | None) -> SimulatorStatus:
 @click.option("--force", is_flag=True, help="Also while a run works in it, which then fails or waits in vain.")
 def stop_(force: bool) -> None:
     """Stop the simulator; its state is kept, and it starts again when needed."""
-    if busy := "" if force else _busy():
+    if busy := "" if force else run(_describe_active_run):
         stop(REFUSED, f"refused: {busy} – wait for it or cancel it; --force stops the simulator all the same")
     stopped = _run(_client().stop())
     say("simulator stopped" if stopped else "the simulator was not running")
 
 
-def _busy() -> str:
-    """The current run on simulated machines, "" for none."""
-    from core.engine.lock import live_holder
-    from core.store.documents import is_simulated
-    from core.store.store import Store
-
-    home = home_directory()
-    prepare(home)
-    with Store(home) as store:
-        for name in [environment.name for environment in store.environments.list()]:
-            if (holder := live_holder(store, name)) and is_simulated(store, name):
-                return f"a run on {name} is in progress (process {holder.pid})"
+async def _describe_active_run(backend: BackendApi) -> str:
+    """The current run on simulated machines, "" if there is none."""
+    for status in await backend.environments.list():
+        if status.simulated and (process := await backend.foreground.lock_holder(status.environment)):
+            return f"a run on {status.environment} is in progress (process {process})"
     return ""
 
 

@@ -11,15 +11,15 @@ import msgspec
 from core.actions import action
 from core.api.live.changes import Change
 from core.api.objects import ClusterRef, Target
+from core.api.operations import JournalEntry, Result
 from core.api.tables import Health
 from core.kube.changes.feed import SeenSpec
 from core.kube.changes.fields import hide_in_spec
 from core.kube.tables.kinds import known_kind
 from core.store.change_history import StoredSpec
-from core.store.operations import OperationRecord, OperationResult
 from core.support.redact import redact
 
-_HEALTHS: Mapping[OperationResult, Health] = {
+_HEALTHS: Mapping[Result, Health] = {
     "running": "busy",
     "succeeded": "good",
     "failed": "bad",
@@ -68,7 +68,7 @@ def _seen(one: StoredSpec) -> SeenSpec:
     return SeenSpec(one.subject, one.generation, hide_in_spec(zlib.decompress(one.body)))
 
 
-def journal_changes(ref: ClusterRef, records: Iterable[OperationRecord]) -> Iterator[Change]:
+def journal_changes(ref: ClusterRef, records: Iterable[JournalEntry]) -> Iterator[Change]:
     """What users and runs of this home changed in a cluster, or in its whole environment."""
     for record in records:
         if record.cluster not in ("", ref.cluster) or not _changes(record.action):
@@ -89,7 +89,7 @@ def journal_changes(ref: ClusterRef, records: Iterable[OperationRecord]) -> Iter
             )
 
 
-def _text(record: OperationRecord) -> str:
+def _text(record: JournalEntry) -> str:
     said = (record.error or record.text).partition("\n")[0]
     return f"{record.action}: {said}" if said else record.action
 

@@ -7,12 +7,13 @@ from collections.abc import Callable, Mapping
 
 from core.api.live.changes import Change, ChangesQuery, Timeline
 from core.api.objects import ClusterRef
+from core.api.operations import JournalQuery
 from core.kube.changes.feed import ClusterFeed, SeenSpec
 from core.kube.changes.merging import merge
 from core.operations.changes.records import journal_changes, packed, packed_specs, seen_specs, unpacked
 from core.operations.connections import ClusterConnections
+from core.operations.home import JournalWriter
 from core.store.change_history import ChangeHistory
-from core.store.store import Store
 from core.support.errors import Trouble
 
 _SAVE_SECONDS = 5.0
@@ -33,7 +34,7 @@ class ChangeSession:
     def __init__(
         self,
         query: ChangesQuery,
-        store: Store,
+        journal: JournalWriter,
         connections: ClusterConnections,
         memory: ChangeHistory,
         clock: Callable[[], float],
@@ -42,14 +43,14 @@ class ChangeSession:
     ) -> None:
         self.changed = asyncio.Event()
         self._query = query
-        self._store = store
+        self._journal = journal
         self._connections = connections
         self._memory = memory
         self._clock = clock
         self._once = once or len(query.clusters) > _MOST_WATCHED
         self._slots = asyncio.Semaphore(_AT_ONCE if self._once else len(query.clusters))
         self._since = clock() - query.seconds
-        self._journal: list[Change] = []
+        self._journal_changes: list[Change] = []
         self._saved: dict[str, Change] = {}
         self._tasks: list[asyncio.Task[None]] = []
         self._feeds = {ref: ClusterFeed(ref, query, self._since, self.changed.set, clock) for ref in query.clusters}
@@ -70,7 +71,7 @@ class ChangeSession:
         """Everything that is known now."""
         oldest = self._clock() - self._query.seconds
         found = [change for feed in self._feeds.values() for change in feed.changes()]
-        found += [change for change in self._journal if self._is_asked(change)]
+        found += [change for change in self._journal_changes if self._is_asked(change)]
         sources = tuple(feed.source for feed in self._feeds.values())
         # In a thread, so that thousands of changes do not delay keys.
         changes = await asyncio.to_thread(merge, [change for change in found if change.time >= oldest])
@@ -112,18 +113,18 @@ class ChangeSession:
         """Read the journal again whenever the database has changed."""
         version = None
         while True:
-            if version != (version := self._store.version):
-                self._journal = await asyncio.to_thread(self._read_journal)
+            if version != (version := await self._journal.version()):
+                self._journal_changes = await self._read_journal()
                 self.changed.set()
             await asyncio.sleep(_JOURNAL_SECONDS)
 
-    def _read_journal(self) -> list[Change]:
-        found = []
+    async def _read_journal(self) -> list[Change]:
+        changes = []
         for environment in dict.fromkeys(ref.environment for ref in self._feeds):
-            records = self._store.operations.find(since=self._since, environment=environment)
+            entries = await self._journal.find(JournalQuery(environment, since=self._since))
             refs = [ref for ref in self._feeds if ref.environment == environment]
-            found += [change for ref in refs for change in journal_changes(ref, records)]
-        return list({change.key: change for change in found}.values())
+            changes += [change for ref in refs for change in journal_changes(ref, entries)]
+        return list({change.key: change for change in changes}.values())
 
     async def _save_often(self) -> None:
         while True:

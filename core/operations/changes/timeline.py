@@ -6,6 +6,7 @@ import asyncio
 import time
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Mapping, Sequence
 from contextlib import aclosing, asynccontextmanager
+from pathlib import Path
 
 from core.api.live.changes import ChangesQuery, Timeline, Version
 from core.api.objects import Target
@@ -15,8 +16,8 @@ from core.kube.objects.editing import read_object
 from core.operations.changes.records import seen_versions
 from core.operations.changes.session import ChangeSession
 from core.operations.connections import ClusterConnections, client_of
+from core.operations.home import JournalWriter
 from core.store.change_history import ChangeHistory
-from core.store.store import Store
 
 _PAUSE = 0.5
 """Seconds between two timelines, at least."""
@@ -25,10 +26,16 @@ _PAUSE = 0.5
 class Changes:
     """Implements `ChangesApi`; nothing is read before the first question."""
 
-    def __init__(self, store: Store, connections: ClusterConnections, clock: Callable[[], float] = time.time) -> None:
-        self._store = store
+    def __init__(
+        self,
+        home: Path,
+        journal: JournalWriter,
+        connections: ClusterConnections,
+        clock: Callable[[], float] = time.time,
+    ) -> None:
+        self._journal = journal
         self._connections = connections
-        self._memory = ChangeHistory(store.home, clock)
+        self._memory = ChangeHistory(home, clock)
         self._clock = clock
 
     async def timeline(self, query: ChangesQuery) -> AsyncGenerator[Timeline, None]:
@@ -57,9 +64,9 @@ class Changes:
         seen = await self._seen(target, present["metadata"]["uid"])
         return await compare(cluster, target, present, version, seen)
 
-    def close(self) -> None:
+    async def close(self) -> None:
         """Close the memory."""
-        self._memory.close()
+        await asyncio.to_thread(self._memory.close)
 
     async def _seen(self, target: Target, uid: str) -> Mapping[SeenSpec, float]:
         """The specifications of an object that sessions saw, with the times."""
@@ -67,7 +74,7 @@ class Changes:
 
     @asynccontextmanager
     async def _session(self, query: ChangesQuery, *, once: bool = False) -> AsyncIterator[ChangeSession]:
-        session = ChangeSession(query, self._store, self._connections, self._memory, self._clock, once=once)
+        session = ChangeSession(query, self._journal, self._connections, self._memory, self._clock, once=once)
         async with aclosing(session):
             session.start()
             yield session

@@ -18,7 +18,8 @@ from core.operations.commands import command_line
 from core.operations.connections import ClusterConnections, client_of
 from core.operations.debugging.debug_pods import DebugPod, DebugPods
 from core.operations.guards.binding import bound_cluster
-from core.operations.journal import Journal
+from core.operations.home import JournalWriter, NewEntry
+from core.operations.journaling import entry_for, recording
 from core.store.settings import read_settings
 from core.support.errors import Trouble
 
@@ -32,7 +33,7 @@ class Debugging:
     """Implements `DebuggingApi`; `check_allowed` refuses what is guarded or forbidden."""
 
     def __init__(
-        self, connections: ClusterConnections, journal: Journal, pods: DebugPods, check_allowed: CheckAllowed
+        self, connections: ClusterConnections, journal: JournalWriter, pods: DebugPods, check_allowed: CheckAllowed
     ) -> None:
         self._connections = connections
         self._journal = journal
@@ -51,11 +52,8 @@ class Debugging:
         action = "debug" if target.kind == POD else "debug-node"
         await self._check_allowed(action, [target])
         cluster, image = await bound_cluster(self._connections, target), image or read_settings().debug_image
-        where, arguments = target.cluster, {"image": image, "profile": profile, "namespace": namespace}
-        command = command_line(action, [target], arguments)
-        with self._journal.entry(
-            action, environment=where.environment, cluster=where.cluster, subject=str(target), command=command
-        ) as entry:
+        command = command_line(action, [target], {"image": image, "profile": profile, "namespace": namespace})
+        async with recording(self._journal, entry_for(action, target, command)) as entry:
             session = await (
                 _add_to_pod(cluster, target, image, profile)
                 if target.kind == POD
@@ -89,14 +87,9 @@ class Debugging:
         await asyncio.gather(*(self._remove_left(pod) for pod in left))
 
     async def _remove_left(self, pod: DebugPod) -> None:
-        where = pod.cluster
+        deletion = NewEntry("delete", pod.cluster.environment, pod.cluster.cluster, f"Pod {pod.namespace}/{pod.name}")
         try:
-            with self._journal.entry(
-                "delete",
-                environment=where.environment,
-                cluster=where.cluster,
-                subject=f"Pod {pod.namespace}/{pod.name}",
-            ) as entry:
+            async with recording(self._journal, deletion) as entry:
                 await self._delete(pod)
                 entry.text = f"the debug pod {pod.name}, which an ended console had left, was removed"
         except Trouble:

@@ -1,0 +1,4 @@
+"""Diagnoses and incident reports, with evidence from logs and from a node's machine.
+
+Nothing here changes a cluster.
+"""

@@ -18,7 +18,8 @@ from core.kube.diagnosis.explaining import explain
 from core.kube.diagnosis.phrases import one_line
 from core.kube.rows import AnyRow, EventRow
 from core.operations.connections import ClusterConnections, client_of
-from core.operations.diagnosis.machine_evidence import ask_machine
+from core.operations.diagnosis.machine_evidence import add_machine_evidence
+from core.operations.home import NodeAccess
 from core.support.cleaning import without_escapes
 from core.support.errors import Trouble
 
@@ -37,7 +38,8 @@ _REFRESH = 15.0
 class Diagnoses:
     """Implements `DiagnosisApi`."""
 
-    def __init__(self, connections: ClusterConnections) -> None:
+    def __init__(self, connections: ClusterConnections, nodes: NodeAccess) -> None:
+        self._nodes = nodes
         self._connections = connections
 
     async def explain(self, target: Target) -> Diagnosis:
@@ -46,7 +48,7 @@ class Diagnoses:
         findings = [replace(finding, remedies=_possible(finding.remedies)) for finding in found.findings]
         if findings:
             findings[0] = await _with_log(cluster, findings[0])
-        return await ask_machine(self._connections, replace(found, findings=tuple(findings)))
+        return await add_machine_evidence(self._nodes, replace(found, findings=tuple(findings)))
 
     async def follow(self, target: Target) -> AsyncGenerator[Diagnosis, None]:
         cluster = (await client_of(self._connections, target)).cluster

@@ -4,19 +4,15 @@ from __future__ import annotations
 
 import asyncio
 import re
-import time
 from collections.abc import Callable, Sequence
-from contextlib import aclosing
 from dataclasses import dataclass, replace
 
 from core.api.live.diagnosis import ActionLink, Diagnosis, Evidence, Finding
 from core.api.logs import LogRecord
-from core.api.objects import ClusterRef, Kind, Target
+from core.api.objects import Kind, Target
 from core.kube.diagnosis.phrases import one_line
 from core.kube.tables.kinds import NODE
-from core.machines.ssh.connection import Connection
-from core.operations.connections import ClusterConnections
-from core.operations.machines import unit_log
+from core.operations.home import NodeAccess, UnitReport
 from core.support.errors import Trouble, Unreachable
 
 ENVIRONMENT = Kind("Environment", "environments", "", False)
@@ -28,8 +24,6 @@ _UNITS = ("containerd", "kubelet")
 _STATES = {"inactive": "is stopped", "failed": "has failed", "activating": "does not stay running"}
 """The states of a unit (systemctl(1)); while systemd waits before it starts a unit again, it is "activating"."""
 
-_SINCE = 900.0
-_READ = 400
 _SHOWN = 4
 _PATIENCE = 6.0
 _BILLION = 10**9
@@ -54,7 +48,7 @@ class MachineReport:
     evidence: Sequence[Evidence] = ()
 
 
-async def ask_machine(connections: ClusterConnections, diagnosis: Diagnosis) -> Diagnosis:
+async def add_machine_evidence(nodes: NodeAccess, diagnosis: Diagnosis) -> Diagnosis:
     """Add what the machine behind the first finding with a node says; otherwise a note why it cannot be asked.
 
     A node counts as healthy until its kubelet was silent for a while, so its machine is asked in any case.
@@ -67,7 +61,7 @@ async def ask_machine(connections: ClusterConnections, diagnosis: Diagnosis) -> 
     if target.cluster.context:
         return _with_note(diagnosis, node, "Gondolier did not make this cluster")
     try:
-        report = await _ask(connections, target, node, found)
+        report = await _ask(nodes, target, node, found)
     except Trouble as trouble:
         return diagnosis if found is None else _with_note(diagnosis, node, one_line(trouble.what))
     if found is not None:
@@ -105,12 +99,11 @@ def _remedies(target: Target, report: MachineReport) -> tuple[ActionLink, ...]:
     return (ActionLink("deploy", environment),) if report.trouble else ()
 
 
-async def _ask(connections: ClusterConnections, target: Target, name: str, finding: Finding | None) -> MachineReport:
+async def _ask(nodes: NodeAccess, target: Target, name: str, finding: Finding | None) -> MachineReport:
     node = Target(target.cluster, NODE, name)
     try:
         async with asyncio.timeout(_PATIENCE):
-            connection = await connections.machine(target.cluster, name)
-            units = await asyncio.gather(*(_unit(connection, target.cluster, unit) for unit in _UNITS))
+            units = await nodes.inspect_units(target.cluster, name, _UNITS)
     except (TimeoutError, Unreachable) as trouble:
         if finding is None:
             raise Unreachable("it does not answer") from trouble
@@ -120,7 +113,7 @@ async def _ask(connections: ClusterConnections, target: Target, name: str, findi
     broken = next((unit for unit in units if unit.state != "active"), None)
     if broken is not None:
         trouble_text = f"its {broken.name} {_STATES.get(broken.state, f'is {broken.state}')}"
-        return MachineReport(trouble_text, _lines(broken.last_words, node))
+        return MachineReport(trouble_text, _lines(_final_records(broken), node))
     if finding is None:
         return MachineReport()
     concerns = _concern(target, finding)
@@ -128,30 +121,12 @@ async def _ask(connections: ClusterConnections, target: Target, name: str, findi
     return MachineReport("", _lines(records, node))
 
 
-@dataclass(frozen=True, slots=True)
-class Unit:
-    """A systemd unit with its state and the last lines of its journal."""
-
-    name: str
-    state: str
-    records: Sequence[LogRecord]
-
-    @property
-    def last_words(self) -> Sequence[LogRecord]:
-        """What it said before it ended: its errors, otherwise its last lines; those of systemd if it was stopped."""
-        if self.state == "inactive":
-            return self.records
-        own = [record for record in self.records if not _OF_SYSTEMD.match(record.text)]
-        return [record for record in own if _SEVERE.search(record.text)] or own or self.records
-
-
-async def _unit(connection: Connection, ref: ClusterRef, unit: str) -> Unit:
-    state = (await connection.run(f"systemctl is-active {unit} || true")).stdout.strip()
-    records: list[LogRecord] = []
-    async with aclosing(unit_log(connection, ref, unit, tail=_READ, since=time.time() - _SINCE, follow=False)) as found:
-        async for batch in found:
-            records += batch
-    return Unit(unit, state, records)
+def _final_records(unit: UnitReport) -> Sequence[LogRecord]:
+    """What a unit logged before it ended: its errors, otherwise its last lines; those of systemd if it was stopped."""
+    if unit.state == "inactive":
+        return unit.records
+    unit_records = [record for record in unit.records if not _OF_SYSTEMD.match(record.text)]
+    return [record for record in unit_records if _SEVERE.search(record.text)] or unit_records or unit.records
 
 
 def _concern(target: Target, finding: Finding) -> Callable[[str], bool]:

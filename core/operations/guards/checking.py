@@ -7,22 +7,19 @@ from dataclasses import replace
 
 from core.actions import Action, Selection, guardrails, subjects_of
 from core.api.live.clusters import Arguments
-from core.api.objects import CONTEXT, Target
+from core.api.objects import Target
 from core.api.operations import Unconfirmed
-from core.api.status import ComponentStatus, EnvironmentStatus, NodeStatus
 from core.operations.connections import ClusterConnections, client_of
-from core.operations.guards import Guards
 from core.operations.guards.removals import REMOVALS, removed_by
+from core.operations.home import GuardState
 from core.operations.tables import review_rights
-from core.store.store import Store
 from core.support.errors import Refusal, Trouble
 
 
 class ActionCheck:
-    """Refuses what the user has closed or guarded, may not do, or cannot do now."""
+    """Refuses an action that read-only mode, a guardrail, missing rights or the current state prevents."""
 
-    def __init__(self, store: Store, connections: ClusterConnections, guards: Guards) -> None:
-        self._store = store
+    def __init__(self, connections: ClusterConnections, guards: GuardState) -> None:
         self._connections = connections
         self._guards = guards
 
@@ -36,10 +33,11 @@ class ActionCheck:
         asked = [(target.cluster, need.of(target)) for target in targets for need in action.needs]
         rights = await review_rights(self._connections, asked)
         environments = dict.fromkeys(target.cluster.environment for target in targets)
-        closed, rails = self._guards.read_only_among(environments), await self._guards.guardrails()
+        closed, rails = await self._guards.read_only_among(environments), await self._guards.guardrails()
         for environment in environments:
             here = tuple(target for target in targets if target.cluster.environment == environment)
-            selection = Selection(self._status(environment), None, here, rights, closed, guardrails=rails)
+            status = await self._guards.status(environment)
+            selection = Selection(status, None, here, rights, closed, guardrails=rails)
             if reason := action.refusal(selection):
                 raise Refusal(reason, where=environment)
         selection = replace(selection, objects=tuple(targets))
@@ -65,16 +63,6 @@ class ActionCheck:
         except Trouble as trouble:
             what = f"the guardrails cannot be checked for what this would remove with {target}: {trouble.what}"
             raise Refusal(what, where=trouble.where, fix=trouble.fix) from None
-
-    def _status(self, environment: str) -> EnvironmentStatus:
-        """The part of the status that guards check: the machines of the environment."""
-        if environment.startswith(CONTEXT):
-            return EnvironmentStatus(environment, "ready", "kubeconfig", False, deployed=True)
-        record = self._store.environments.require(environment)
-        machines = self._store.machines.list(environment)
-        nodes = tuple(NodeStatus(machine.name, "worker", False, machine.address or "") for machine in machines)
-        parts = (ComponentStatus(environment, "KubernetesCluster", nodes=nodes),)
-        return EnvironmentStatus(environment, record.status, "", False, parts, deployed=True)
 
 
 def _check_kinds(action: Action, targets: Sequence[Target]) -> None:

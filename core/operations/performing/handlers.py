@@ -3,75 +3,23 @@
 from __future__ import annotations
 
 import secrets
-from collections.abc import Awaitable, Callable, Mapping
-from dataclasses import dataclass
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from core.api.live.clusters import Arguments
-from core.api.objects import Target
-from core.api.operations import Level
 from core.kube.client import paths
-from core.kube.client.api import Cluster
 from core.kube.gitops import controllers
 from core.kube.objects.editing import path_of, read_object
 from core.kube.operations import rollout
 from core.kube.operations.drain import cordon, drain, uncordon
 from core.kube.operations.scale import desired_replicas, scale
 from core.kube.streams.copying import copy_from, copy_to
-from core.operations.connections import ClusterConnections
+from core.operations.performing import helm
+from core.operations.performing.operation import Handler, Operation
 from core.support.errors import Refusal, Trouble
-
-ReportProgress = Callable[[str, Level], None]
 
 _LONGEST_NAME = 52
 """The maximum length of a CronJob name, which leaves room for the suffix in the names of its jobs."""
-
-
-@dataclass(frozen=True, slots=True)
-class Operation:
-    """An operation on one object, with its cluster, arguments and progress callback."""
-
-    cluster: Cluster
-    connections: ClusterConnections
-    target: Target
-    arguments: Arguments
-    send_progress: ReportProgress
-
-    def number(self, name: str) -> int | None:
-        """An optional argument as a non-negative whole number.
-
-        Raises:
-            Refusal: the value is invalid.
-        """
-        value = self.arguments.get(name)
-        if value is None or value == "":
-            return None
-        try:
-            number = int(value)
-        except ValueError:
-            raise Refusal(f"{name} must be a whole number, found {value!r}") from None
-        if number < 0:
-            raise Refusal(f"{name} must be at least 0, found {number}")
-        return number
-
-    def text(self, name: str) -> str:
-        """A required argument.
-
-        Raises:
-            Refusal: it is missing.
-        """
-        value = self.arguments.get(name)
-        if value is None or value == "":
-            raise Refusal(f"{name} is missing")
-        return str(value)
-
-    def report(self, text: str, level: Level = "info") -> None:
-        """Report progress, with the signature of `core.engine.step.Report`."""
-        self.send_progress(text, level)
-
-
-Handler = Callable[[Operation], Awaitable[str]]
 
 
 async def _delete(operation: Operation) -> str:
@@ -143,18 +91,6 @@ async def _sync(operation: Operation) -> str:
         operation.cluster, operation.target, prune=bool(operation.arguments.get("prune"))
     )
     return f"{operation.target} is being synced"
-
-
-async def _roll_back_release(operation: Operation) -> str:
-    from core.operations.performing.helm import roll_back
-
-    return await roll_back(operation)
-
-
-async def _uninstall(operation: Operation) -> str:
-    from core.operations.performing.helm import uninstall
-
-    return await uninstall(operation)
 
 
 async def _trigger(operation: Operation) -> str:
@@ -243,11 +179,7 @@ async def _recreate(operation: Operation) -> str:
 async def _restart_instance(operation: Operation) -> str:
     from core.operations.performing.instances import restart_containers
 
-    async def run_on(node: str, command: str) -> str:
-        connection = await operation.connections.machine(operation.target.cluster, node)
-        return (await connection.run(command)).stdout
-
-    return await restart_containers(operation.cluster, operation.target, run_on, operation.report)
+    return await restart_containers(operation.cluster, operation.target, operation.nodes, operation.report)
 
 
 async def _copy_to(operation: Operation) -> str:
@@ -274,8 +206,8 @@ HANDLERS: Mapping[str, Handler] = {
     "suspend": _suspend,
     "reconcile": _reconcile,
     "sync": _sync,
-    "rollback-release": _roll_back_release,
-    "uninstall": _uninstall,
+    "rollback-release": helm.roll_back,
+    "uninstall": helm.uninstall,
     "trigger": _trigger,
     "set-image": _set_image,
     "recreate": _recreate,

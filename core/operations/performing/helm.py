@@ -6,7 +6,7 @@ import shutil
 from collections.abc import Mapping, Sequence
 from contextlib import aclosing
 
-from core.operations.performing.handlers import Operation
+from core.operations.performing.operation import Operation
 from core.support.errors import Refusal, Trouble
 from core.support.programs import lines
 

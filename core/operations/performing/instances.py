@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Mapping
 
 from core.api.objects import Target
 from core.engine.step import Report
@@ -11,16 +11,14 @@ from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.rows import PodRow
 from core.kube.rows.status_text import pod_ready, pod_summary
+from core.operations.home import NodeAccess
 from core.support.errors import Refusal, Trouble
-from core.workloads.pods.actions import container_ids, list_command, parse_container_ids, stop_command
+from core.workloads.pods.actions import container_ids
 from core.workloads.pods.claim_writers import replace_replicas, sole_writer
 from core.workloads.pods.missing_images import PodCondition, wait_for_pods
 
 READY_SECONDS = 300.0
 """The time that pods have to become ready again."""
-
-RunOn = Callable[[str, str], Awaitable[str]]
-"""Runs a command on the node with this name, and returns its output."""
 
 
 async def recreate(cluster: Cluster, target: Target, report: Report, timeout: float = READY_SECONDS) -> str:
@@ -56,7 +54,7 @@ async def recreate(cluster: Cluster, target: Target, report: Report, timeout: fl
 
 
 async def restart_containers(
-    cluster: Cluster, target: Target, run_on: RunOn, report: Report, timeout: float = READY_SECONDS
+    cluster: Cluster, target: Target, nodes: NodeAccess, report: Report, timeout: float = READY_SECONDS
 ) -> str:
     """Stop the containers of a pod in the container runtime and wait until the kubelet has restarted them.
 
@@ -69,11 +67,10 @@ async def restart_containers(
     if not node:
         raise Refusal(f"{target.name} is not scheduled to a node yet", where=cluster.name)
     before = container_ids(pod)
-    ids = parse_container_ids(await run_on(node, list_command(pod.metadata.uid)), pod)
-    if not ids:
+    stopped = await nodes.stop_containers(target.cluster, pod)
+    if not stopped:
         raise Trouble(f"no container of {target.name} is running on {node}", where=cluster.name)
-    await run_on(node, stop_command(ids))
-    report(f"{len(ids)} containers of {target.name} stopped on {node}")
+    report(f"{stopped} containers of {target.name} stopped on {node}")
 
     def is_restored(rows: Mapping[str, PodRow]) -> bool:
         row = rows.get(pod.metadata.uid)
@@ -89,7 +86,7 @@ async def restart_containers(
         timeout,
         f"the containers of {target.name} are not ready again",
     )
-    return f"{len(ids)} containers of {target.name} restarted"
+    return f"{stopped} containers of {target.name} restarted"
 
 
 async def _pod(cluster: Cluster, target: Target) -> PodRow:

@@ -15,8 +15,10 @@ from core.operations.commands import command_line
 from core.operations.connections import ClusterConnections
 from core.operations.guards.binding import bound_cluster
 from core.operations.guards.checking import ActionCheck
-from core.operations.journal import Journal, OpenEntry
-from core.operations.performing.handlers import HANDLERS, Handler, Operation
+from core.operations.home import JournalWriter, NewEntry, NodeAccess
+from core.operations.journaling import OpenEntry, recording
+from core.operations.performing.handlers import HANDLERS
+from core.operations.performing.operation import Handler, Operation
 from core.support.errors import Refusal, Trouble
 
 AT_ONCE = 8
@@ -24,12 +26,15 @@ AT_ONCE = 8
 
 
 class OperationRunner:
-    """Runs the live actions of the registry for one home directory."""
+    """Runs the live actions of the registry."""
 
-    def __init__(self, connections: ClusterConnections, journal: Journal, check: ActionCheck) -> None:
+    def __init__(
+        self, connections: ClusterConnections, journal: JournalWriter, check: ActionCheck, nodes: NodeAccess
+    ) -> None:
         self._connections = connections
         self._journal = journal
         self._check = check
+        self._nodes = nodes
 
     async def perform(
         self, name: str, targets: Sequence[Target], arguments: Arguments
@@ -48,10 +53,10 @@ class OperationRunner:
         environment, cluster = next(iter(places)) if len(places) == 1 else (first.cluster.environment, "")
         subject = ", ".join(str(target) for target in targets)
         command = command_line(name, targets, arguments)
-        with self._journal.entry(
-            name, environment=environment, cluster=cluster, subject=subject, command=command
-        ) as entry:
-            operation = _RunningOperation(self._connections, handler, wanted, arguments, entry, len(targets) > 1)
+        async with recording(self._journal, NewEntry(name, environment, cluster, subject, command)) as entry:
+            operation = _RunningOperation(
+                self._connections, self._nodes, handler, wanted, arguments, entry, len(targets) > 1
+            )
             async with aclosing(operation.progress(targets)) as updates:
                 async for progress in updates:
                     yield progress
@@ -64,6 +69,7 @@ class _RunningOperation:
     """An operation that is running."""
 
     connections: ClusterConnections
+    nodes: NodeAccess
     handler: Handler
     action: Action
     arguments: Arguments
@@ -104,7 +110,7 @@ class _RunningOperation:
         async with self.gate:
             try:
                 cluster = await bound_cluster(self.connections, target, absent_ok=self.action.id == "delete")
-                text = await self.handler(Operation(cluster, self.connections, target, self.arguments, send_progress))
+                text = await self.handler(Operation(cluster, self.nodes, target, self.arguments, send_progress))
             except Trouble as trouble:
                 # Progress messages carry their target, but the journal entry of several targets needs the names.
                 self.entry.errors.append(f"{target}: {trouble}" if self.several else str(trouble))

@@ -25,7 +25,8 @@ from core.kube.helm.storage import Release
 from core.kube.helm.values import computed_values
 from core.kube.objects.editing import to_yaml
 from core.operations.connections import ClusterConnections, client_of
-from core.operations.journal import Journal
+from core.operations.home import JournalWriter
+from core.operations.journaling import entry_for, recording
 from core.operations.releases.managers import find_managers
 from core.support.errors import Refusal
 from core.support.redact.objects import hide_secrets, stored_form
@@ -34,7 +35,7 @@ from core.support.redact.objects import hide_secrets, stored_form
 class Releases:
     """Implements `ReleasesApi`."""
 
-    def __init__(self, connections: ClusterConnections, journal: Journal) -> None:
+    def __init__(self, connections: ClusterConnections, journal: JournalWriter) -> None:
         self._connections = connections
         self._journal = journal
 
@@ -45,13 +46,13 @@ class Releases:
     async def text(self, release: Target, revision: int, section: Section, *, reveal: bool = False) -> str:
         """A part of a revision; large ones are written in a thread."""
         found = await self._read(release, revision)
-        self._record(release, reveal)
+        await self._record(release, reveal)
         return await asyncio.to_thread(_SECTIONS[section], found, reveal)
 
     async def compare(self, release: Target, before: int, after: int, *, reveal: bool = False) -> tuple[str, str]:
         """The given values and the manifests of two revisions."""
         old, new = await asyncio.gather(self._read(release, before), self._read(release, after))
-        self._record(release, reveal)
+        await self._record(release, reveal)
         return await asyncio.to_thread(
             lambda: (release_text(old, old, reveal=reveal), release_text(new, old, reveal=reveal))
         )
@@ -62,7 +63,7 @@ class Releases:
         wanted = [stored_form(one) for one in await asyncio.to_thread(read_manifests, found.manifest, found.namespace)]
         answers = await asyncio.gather(*(_live(cluster, one) for one in wanted))
         live = [live_part(one, answer) for one, answer in zip(wanted, answers, strict=True) if answer is not None]
-        self._record(release, reveal)
+        await self._record(release, reveal)
         text = partial(objects_text, others=wanted, reveal=reveal, known=value_secrets(found))
         return await asyncio.to_thread(lambda: (text(wanted), text(live)))
 
@@ -70,13 +71,10 @@ class Releases:
         """What would revert this action on an object; without an action, everything that manages it."""
         return await find_managers(await client_of(self._connections, target), target, action)
 
-    def _record(self, release: Target, reveal: bool) -> None:
+    async def _record(self, release: Target, reveal: bool) -> None:
         """Record that secrets were displayed."""
         if reveal:
-            where = release.cluster
-            with self._journal.entry(
-                "reveal", environment=where.environment, cluster=where.cluster, subject=str(release)
-            ) as entry:
+            async with recording(self._journal, entry_for("reveal", release)) as entry:
                 entry.text = f"the values of {release} were displayed"
 
     async def _read(self, release: Target, revision: int) -> Release:

@@ -88,7 +88,7 @@ async def lab(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncGenerator
 async def views_of(lab: Applications) -> dict[str, str]:
     """The content of all views of the environment."""
     backend, cluster = lab.backend, ClusterRef("lab", "alpha")
-    history = [await backend.runs.history("lab", entry.number) for entry in await backend.runs.list("lab")]
+    history = [await backend.runs.record("lab", entry.number) for entry in await backend.runs.list("lab")]
     workload = Target(cluster, Kind("Deployment", "deployments", "apps/v1"), "web", "default")
     async with lab.cluster() as api:
         listed = await api.get(paths.collection("v1", "secrets", "default"))
@@ -103,7 +103,7 @@ async def views_of(lab: Applications) -> dict[str, str]:
         "history": json.dumps(history),
         "status": repr(await backend.environments.status("lab")),
         "endpoints": repr(await backend.environments.endpoints("lab")),
-        "journal": repr(await backend.live.journal(JournalQuery())),
+        "journal": repr(await backend.journal.find(JournalQuery())),
         "manifest": await backend.live.yaml(workload, managed_fields=True),
         "description": await backend.live.describe(workload),
         "secrets": "".join([await backend.live.yaml(secret, managed_fields=True) for secret in secrets]),

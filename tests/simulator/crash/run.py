@@ -143,7 +143,7 @@ async def _restore(backend: Backend, environment: str, printer: Printer) -> bool
     async with backend.records.context(backend.records.deployed(environment)) as context:
         taken = await take_snapshots(context, "", lambda text, level="info": None)
     source = RestoreSource(environment, [path.name for path in taken])
-    return (await backend.restores.restore(source, printer)).good
+    return (await backend.restores.restore_from(source, printer)).good
 
 
 def _point(step: str, where: str, turn: str = "0") -> Point:

@@ -13,6 +13,9 @@ from pathlib import Path
 
 import pytest
 
+from core.api.home.prompts import Prompts
+from core.cli.environments.plan_lines import plan_json
+from core.cli.prompts import ask_hidden
 from core.engine.consent import Consent, NotAccepted
 from core.engine.lock import hold_lock
 from core.engine.step import Loss
@@ -145,8 +148,8 @@ async def test_plans_of_actions_and_of_new_machines_change_nothing(lab: Lab, hom
     with untouched(lab):
         assert "new/new/create" in [step["id"] for step in await lab.plan()]
         replacing = home.json("action", "lab/alpha/kube-2", "replace-node", "--plan")
-        growing = await lab.backend.runs.planned_action("lab", "alpha", "scale-workers-up")
-        live = await lab.backend.runs.planned_action("lab", "db", "recreate-pod")
+        growing = plan_json(await lab.backend.plans.action("lab", "alpha", "scale-workers-up"))
+        live = plan_json(await lab.backend.plans.action("lab", "db", "recreate-pod"))
     assert {"alpha/kube-2/delete", "alpha/kube-2/create"} <= {step["id"] for step in replacing}
     assert "alpha/kube-4/create" in [step["id"] for step in growing]
     assert [(step["id"], step["losses"]) for step in live] == [("db/recreate-pod", ())]
@@ -174,7 +177,7 @@ async def test_no_machine_leaves_while_its_losses_are_unknown(lab: Lab) -> None:
 async def test_the_claim_of_a_dead_worker_needs_consent(lab: Lab) -> None:
     node, claim = (await lab.until(is_ready, "db")).instances[0].node, "alpha/default/ledger"
     await lab.inject("machine-vanished", node)
-    plan = await lab.backend.runs.planned_action("lab", f"alpha/{node}", "replace-node")
+    plan = plan_json(await lab.backend.plans.action("lab", f"alpha/{node}", "replace-node"))
     assert {loss["name"] for step in plan for loss in step["losses"]} == {claim}
     with untouched(lab), pytest.raises(NotAccepted, match=f"--accept-loss {claim}"):
         await lab.act(f"alpha/{node}", "replace-node")
@@ -227,7 +230,7 @@ async def test_a_document_deployed_during_the_question_is_not_undone(lab: Lab) -
     # As a deployment leaves it that was killed before it had removed anything.
     await lab.backend.documents.discard("lab")
     store.deployments.end(store.deployments.begin("lab", "deploy", document(CLUSTER), "ada").id, "interrupted")
-    lab.backend.records.ask_losses = ask
+    lab.backend.records.prompts = Prompts(ask_hidden, ask)
     with pytest.raises(Refusal, match="another document was deployed in the meantime"):
         await lab.deploy()
 

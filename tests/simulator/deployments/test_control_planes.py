@@ -13,8 +13,9 @@ import pytest
 
 from core.api.objects import ClusterRef
 from core.api.status import ComponentStatus
+from core.backend.access.environment_access import EnvironmentAccess
+from core.backend.access.stored_connections import StoredConnections
 from core.kube.client import paths
-from core.operations.stored_connections import StoredConnections
 from core.store.store import Store
 from core.support.errors import Unreachable
 from tests.simulator.admin_lab import AdminLab
@@ -57,7 +58,7 @@ async def deploy(lab: AdminLab, document: str | None = None) -> ComponentStatus:
 
 async def test_any_control_plane_may_die(lab: AdminLab) -> None:
     """The console's connection and a new kubeconfig use one that lives."""
-    connections = StoredConnections(lab.backend.store)
+    connections = StoredConnections(EnvironmentAccess(lab.backend.store))
     console = (await connections.client(ALPHA)).cluster
     for name in PLANES:
         assert await console.get(paths.node(name))

@@ -82,7 +82,7 @@ async def test_the_logs_of_every_replica_can_be_read(demo: Lab) -> None:
 @pytest.mark.skipif(not programs(), reason=NOT_FOUND)
 async def test_kubectl_works_with_the_kubeconfig(demo: Lab, tmp_path: Path) -> None:
     file = tmp_path / "kubeconfig"
-    file.write_text(await demo.backend.clusters.kubeconfig("demo", "alpha"))
+    file.write_text(await demo.backend.kubeconfigs.text("demo", "alpha"))
     command = [str(programs()[0]), "--kubeconfig", str(file), "get", "nodes", "-o", "name"]
     done = await asyncio.to_thread(subprocess.run, command, capture_output=True, text=True, check=True)
     assert set(done.stdout.split()) == {f"node/{name}" for name in await demo.machines()}

@@ -40,7 +40,7 @@ async def owner(home: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[La
     """The environment that the cluster belongs to, with its kubeconfig as the user's."""
     with Store(home) as store:
         lab = Lab(home, store)
-        kubeconfig = yaml.safe_load(await lab.backend.clusters.kubeconfig("lab", "alpha"))
+        kubeconfig = yaml.safe_load(await lab.backend.kubeconfigs.text("lab", "alpha"))
         kubeconfig["contexts"][0]["name"] = "prod"
         (home / "kubeconfig").write_text(yaml.safe_dump(kubeconfig))
         monkeypatch.setenv("KUBECONFIG", str(home / "kubeconfig"))
@@ -89,7 +89,7 @@ async def test_its_objects_are_live_but_there_are_no_machines(shop: Lab) -> None
     async with aclosing(logs) as batches:
         assert (await anext(batches))[0].source.pod.startswith("store-")
     with pytest.raises(Refusal, match="cannot log in to its machines"):
-        await shop.backend.connections.machine(ref, "kube-1")
+        await shop.backend._access.machine(ref, "kube-1")
     with pytest.raises(Refusal, match="recreate the replicas"):
         await shop.act("store", "restart-containers")
 

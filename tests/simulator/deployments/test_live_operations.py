@@ -69,7 +69,7 @@ def test_listing_pods_imports_no_provisioning_packages(home: Path) -> None:
 
 
 async def test_the_status_of_etcd_members_is_available(lab: Lab) -> None:
-    etcd = await lab.backend.live.etcd(ALPHA)
+    etcd = await lab.backend.machines.etcd(ALPHA)
     assert {member.name for member in etcd.members} == {"kube-1", "kube-2", "gateway-1"}
     assert sum(member.leader for member in etcd.members) == 1
     assert all(member.latency is not None and member.db_size > 0 for member in etcd.members)
@@ -79,7 +79,7 @@ async def test_the_status_of_etcd_members_is_available(lab: Lab) -> None:
 async def test_a_gateway_reports_its_traffic(lab: Lab) -> None:
     public = [entry for entry in await lab.backend.environments.endpoints("lab") if entry.scope == "public"]
     await asyncio.to_thread(opened, public[0])
-    gateway = await lab.backend.live.gateway(ALPHA, "gateway-1")
+    gateway = await lab.backend.machines.gateway(ALPHA, "gateway-1")
     assert gateway.trouble == ""
     assert gateway.api_connected
     assert [(entry.service, entry.state) for entry in gateway.publications] == [("default/web-site", "served")]
@@ -93,7 +93,7 @@ async def test_a_gateway_reports_its_traffic(lab: Lab) -> None:
     ("machine", "unit"), [("kube-2", "kubelet"), ("kube-2", "containerd"), ("kube-1", "etcd"), ("gateway-1", "haproxy")]
 )
 async def test_journals_of_units_can_be_read(lab: Lab, machine: str, unit: str) -> None:
-    log = lab.backend.live.service_logs(ALPHA, machine, unit, tail=5, follow=False)
+    log = lab.backend.machines.service_logs(ALPHA, machine, unit, tail=5, follow=False)
     records = [record async for batch in log for record in batch]
     assert records
     assert all(record.time > 0 and record.text for record in records)
@@ -101,7 +101,7 @@ async def test_journals_of_units_can_be_read(lab: Lab, machine: str, unit: str) 
 
 
 async def test_the_ssh_command_logs_in_to_the_machine(lab: Lab) -> None:
-    command = list(await lab.backend.live.ssh(ALPHA, "kube-2"))
+    command = list(await lab.backend.machines.ssh(ALPHA, "kube-2"))
     done = await asyncio.to_thread(
         subprocess.run, [*command, "hostname"], capture_output=True, text=True, timeout=20, check=False
     )
@@ -133,7 +133,7 @@ async def test_containers_are_restarted_on_their_node(lab: Lab) -> None:
 
 async def test_a_stopped_kubelet_is_diagnosed_with_its_remedy(lab: Lab) -> None:
     node = Target(ALPHA, NODE, "kube-2")
-    machine = await lab.backend.connections.machine(ALPHA, "kube-2")
+    machine = await lab.backend._access.machine(ALPHA, "kube-2")
     await machine.run("systemctl stop kubelet")
     diagnosis = await lab.backend.diagnosis.explain(node)
     assert diagnosis.reason.endswith("its kubelet is stopped")
@@ -164,7 +164,7 @@ async def test_logs_of_a_container_can_be_read(lab: Lab) -> None:
 async def test_a_port_conflict_affects_only_the_second_service(lab: Lab) -> None:
     port = next(entry.port for entry in await lab.backend.environments.endpoints("lab") if entry.scope == "public")
     late = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "late", "namespace": "default"}}
-    async with Cluster(yaml.safe_load(await lab.backend.clusters.kubeconfig("lab", "alpha")), "alpha") as cluster:
+    async with Cluster(yaml.safe_load(await lab.backend.kubeconfigs.text("lab", "alpha")), "alpha") as cluster:
         await cluster.apply(late | {"spec": {"selector": {"app": "late"}, "ports": [{"port": port}]}})
         message = f"service default/late is not published: {port}/TCP is already published for default/web-site"
         alpha = await lab.until(lambda alpha: any(message in condition.message for condition in alpha.conditions))
@@ -175,7 +175,7 @@ async def test_a_port_conflict_affects_only_the_second_service(lab: Lab) -> None
 
 
 async def test_status_is_reported_while_the_control_plane_is_off(lab: Lab) -> None:
-    command = list(await lab.backend.live.ssh(ALPHA, "kube-1"))
+    command = list(await lab.backend.machines.ssh(ALPHA, "kube-1"))
     await asyncio.to_thread(
         subprocess.run, [*command, "systemctl poweroff"], capture_output=True, timeout=20, check=False
     )
@@ -188,7 +188,7 @@ async def test_status_is_reported_while_the_control_plane_is_off(lab: Lab) -> No
     assert (await lab.condition("Ready", "web")) == ("Unknown", off)
     public = next(entry for entry in await lab.backend.environments.endpoints("lab") if entry.scope == "public")
     assert (await asyncio.to_thread(opened, public))[0] == 200
-    members = (await lab.backend.live.etcd(ALPHA)).members
+    members = (await lab.backend.machines.etcd(ALPHA)).members
     assert {member.name: bool(member.trouble) for member in members} == {
         "kube-1": True,
         "kube-2": False,

@@ -10,11 +10,11 @@ import pytest
 import yaml
 
 from core.api.home.maintenance import Retention
+from core.backend.guards import READ_ONLY
 from core.cluster.spec import pki
 from core.cluster.spec.key_rotation import ROTATIONS, activate, begin
 from core.engine.lock import hold_lock
 from core.machines.artifacts import version_table
-from core.operations.guards import READ_ONLY
 from core.store.keys import keys_directory
 from core.store.store import Store
 from core.support.errors import Refusal

@@ -80,7 +80,7 @@ async def test_a_node_that_does_not_come_back_stops_the_rest_and_is_the_first_of
 
 
 async def test_an_unreachable_node_blocks_no_other_and_a_manual_cordon_stays(lab: Lab) -> None:
-    kubeconfig = yaml.safe_load(await lab.backend.clusters.kubeconfig("lab", "alpha"))
+    kubeconfig = yaml.safe_load(await lab.backend.kubeconfigs.text("lab", "alpha"))
     async with Cluster(kubeconfig) as cluster:
         assert await cordon(cluster, "kube-4")
     await lab.inject("connection-refused", "kube-2", duration=8)

@@ -23,7 +23,7 @@ SECRETS = "/api/v1/namespaces/default/secrets"
 
 
 async def client(lab: Lab) -> Cluster:
-    return Cluster(yaml.safe_load(await lab.backend.clusters.kubeconfig("lab", "alpha")), "alpha")
+    return Cluster(yaml.safe_load(await lab.backend.kubeconfigs.text("lab", "alpha")), "alpha")
 
 
 async def write_secret(lab: Lab, name: str) -> None:
@@ -49,24 +49,24 @@ async def test_a_removed_cluster_comes_back_and_is_not_mixed_up_with_a_new_one(l
     assert (await lab.backend.maintenance.maintain("lab", Lines(), Retention())).good
     await write_secret(lab, "after-the-night")
     await deploy(lab, CUT)
-    (entry,) = lab.backend.trash.listed()
-    assert (entry["cluster"], entry["reason"], len(entry["snapshots"])) == ("alpha", "removed", 2)
+    (entry,) = await lab.backend.trash.entries()
+    assert (entry.cluster, entry.reason, len(entry.snapshots)) == ("alpha", "removed", 2)
     assert any(f"gondolier trash restore {entry['id']}" in text for text in lab.report.texts)
 
     await deploy(lab, DOCUMENT)
     assert (await secrets(lab), files_below(lab.home / "snapshots")) == (set(), {})
     keys = {name: path.read_bytes() for name, path in files_below(lab.home / "keys").items()}
     with pytest.raises(Refusal, match="has a cluster alpha already"):
-        lab.backend.trash.restore(entry["id"])
+        await lab.backend.trash.restore(entry.id)
     assert keys == {name: path.read_bytes() for name, path in files_below(lab.home / "keys").items()}
 
     await deploy(lab, CUT)
-    assert "`gondolier deploy lab`" in lab.backend.trash.restore(entry["id"])
+    assert "`gondolier deploy lab`" in await lab.backend.trash.restore(entry.id)
     await deploy(lab)
     assert await secrets(lab) == {"after-the-night"}
     assert is_ready(await lab.component("web"))
     assert await lab.plan() == []
-    assert entry["id"] not in [other["id"] for other in lab.backend.trash.listed()]
+    assert entry.id not in [other.id for other in (await lab.backend.trash.entries())]
 
 
 async def test_a_cluster_that_gives_no_last_snapshot_comes_back_from_one_under_a_retired_key(lab: Lab) -> None:
@@ -77,16 +77,16 @@ async def test_a_cluster_that_gives_no_last_snapshot_comes_back_from_one_under_a
     await deploy(lab, CUT)
     assert any("cannot take a last snapshot" in text for text in lab.report.texts)
     await lab.clear()
-    lab.backend.trash.restore(lab.backend.trash.entries()[0].id)
+    await lab.backend.trash.restore((await lab.backend.trash.entries())[0].id)
     await deploy(lab)
     assert await secrets(lab) == {"after-the-night"}
 
 
 async def test_an_abandoned_environment_operates_its_machines_again(lab: Lab) -> None:
     message = await lab.backend.runs.abandon("lab")
-    entry = lab.backend.trash.listed()[0]
-    assert (entry["reason"], entry["id"] in message, (lab.home / "keys" / "lab").exists()) == ("abandoned", True, False)
-    lab.backend.trash.restore(entry["id"])
+    entry = (await lab.backend.trash.entries())[0]
+    assert (entry.reason, entry.id in message, (lab.home / "keys" / "lab").exists()) == ("abandoned", True, False)
+    await lab.backend.trash.restore(entry.id)
     assert await lab.plan() == []
     assert await secrets(lab) == {"after-the-night"}
 
@@ -95,10 +95,10 @@ async def test_a_destroyed_environment_runs_again_with_its_secrets(lab: Lab) -> 
     await write_secret(lab, "last")
     await lab.inject("machine-vanished", "kube-2")
     outcome = await lab.backend.foreground.destroy("lab", Lines())
-    entry = lab.backend.trash.listed()[0]
-    assert (outcome.good, entry["reason"], entry["id"] in outcome.message) == (True, "destroyed", True)
+    entry = (await lab.backend.trash.entries())[0]
+    assert (outcome.good, entry.reason, entry.id in outcome.message) == (True, "destroyed", True)
     await lab.clear()
-    lab.backend.trash.restore(entry["id"])
+    await lab.backend.trash.restore(entry.id)
     assert await lab.plan()
     await deploy(lab)
     assert await secrets(lab) == {"after-the-night", "last"}

@@ -19,13 +19,13 @@ from core.api.live.clusters import Arguments
 from core.api.live.releases import RELEASE
 from core.api.objects import Kind, Target
 from core.api.operations import EditConflict, Finished
+from core.backend.journal import Journal
 from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
 from core.kube.objects.discovery import serves
 from core.kube.tables.kinds import APPLICATION, APPLICATION_SET, CRON_JOB, DEPLOYMENT, FLUX_KINDS, NODE, POD, SECRET
 from core.operations.debugging.containers import Debugging
 from core.operations.debugging.debug_pods import DebugPods
-from core.operations.journal import Journal
 from core.operations.performing.handlers import HANDLERS
 from core.operations.service import Live
 from core.support.errors import Trouble

@@ -8,6 +8,7 @@ import pytest
 
 from core.api.live.changes import ChangesQuery
 from core.api.tables import TableQuery
+from core.backend.journal import Journal
 from core.operations.changes import session
 from core.operations.changes.table_recorder import TableWitness
 from core.operations.changes.timeline import Changes
@@ -23,7 +24,7 @@ async def test_the_timeline_has_crashes_and_rollouts_with_their_user(alpha: Worl
     crashing = template(image="busybox", labels={"app": "bad"}, container={"command": ["sh", "-c", "exit 3"]})
     body = {"replicas": 2, "selector": {"matchLabels": {"app": "bad"}}, "template": crashing}
     alpha.running.objects.create("deployments.apps", {"metadata": metadata("bad"), "spec": body})
-    changes = Changes(alpha.store, alpha.live._connections)
+    changes = Changes(alpha.store.home, Journal(alpha.store), alpha.live._connections)
     async with aclosing(changes.timeline(ChangesQuery((ALPHA,), ("default",)))) as timelines:
         async for timeline in timelines:
             by_type = {change.what: change for change in timeline.changes}
@@ -32,7 +33,7 @@ async def test_the_timeline_has_crashes_and_rollouts_with_their_user(alpha: Worl
                 break
     assert (by_type["restart"].owner, by_type["restart"].text) == ("Deployment bad", "main: exit 3")
     assert (by_type["rollout"].text, by_type["rollout"].who) == ("main image nginx:1.29 → 1.30", current_user())
-    changes.close()
+    await changes.close()
 
 
 async def test_changes_that_a_table_observed_are_in_the_timeline(alpha: World) -> None:
@@ -49,18 +50,18 @@ async def test_changes_that_a_table_observed_are_in_the_timeline(alpha: World) -
             if not listing.rows:
                 break
     await witness.close()
-    changes = Changes(alpha.store, alpha.live._connections)
+    changes = Changes(alpha.store.home, Journal(alpha.store), alpha.live._connections)
     timeline = await changes.read(ChangesQuery((ALPHA,), ("default",)))
     by_type = {(change.what, change.text) for change in timeline.changes if change.subject == "Deployment web"}
     assert {("scale", "1 → 3 replicas"), ("delete", "deleted")} <= by_type
-    changes.close()
+    await changes.close()
 
 
 async def test_many_clusters_are_read_again_instead_of_watched(alpha: World, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(session, "_MOST_WATCHED", 0)
     monkeypatch.setattr(session, "_REREAD_SECONDS", 0.1)
     web = await alpha.deploy(replicas=1)
-    changes = Changes(alpha.store, alpha.live._connections)
+    changes = Changes(alpha.store.home, Journal(alpha.store), alpha.live._connections)
     async with aclosing(changes.timeline(ChangesQuery((ALPHA,)))) as timelines:
         async for timeline in timelines:
             if timeline.complete:
@@ -69,4 +70,4 @@ async def test_many_clusters_are_read_again_instead_of_watched(alpha: World, mon
         async for timeline in timelines:
             if any((change.what, change.subject) == ("delete", "Deployment web") for change in timeline.changes):
                 break
-    changes.close()
+    await changes.close()

@@ -67,7 +67,7 @@ async def test_a_row_of_the_former_cluster_hits_nothing(
     alpha: World, twin: Served, kubeconfig: Path, backend: Backend
 ) -> None:
     alpha.served.write_kubeconfig(kubeconfig)
-    await backend.live.set_read_only("@sim", True)
+    await backend.guards.set_read_only("@sim", True)
     async with backend.tables.listing(TableQuery((SIM,), "nodes")) as listing:
         shown = await node_rows(listing, alpha.served.url)
         twin.write_kubeconfig(kubeconfig)
@@ -159,7 +159,7 @@ async def test_an_environments_guards_hold_for_other_logins_to_it(kubeconfig: Pa
     kubeconfig.with_name("config.toml").write_text('[[guardrails]]\nclusters = ["lab/alpha"]\ndeny = true')
     with pytest.raises(Refusal, match=r"guardrails\[1\]"):
         await backend.live.check_allowed("delete", [pod])
-    await backend.live.set_read_only("lab", True)
+    await backend.guards.set_read_only("lab", True)
     with pytest.raises(Refusal, match="context @kim is read-only"):
         await backend.live.check_allowed("delete", [pod])
 

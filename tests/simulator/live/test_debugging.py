@@ -11,11 +11,11 @@ import pytest
 from core.api.live.debugging import DebugSession, NoShell
 from core.api.objects import Target
 from core.api.operations import Progress
+from core.backend.journal import Journal
 from core.kube.streams.debugging import LABELS
 from core.kube.tables.kinds import NODE
 from core.operations.debugging.containers import Debugging
 from core.operations.debugging.debug_pods import DebugPods
-from core.operations.journal import Journal
 from core.simulator.kubernetes.kubelet.hooks import KubeletHooks
 from core.support.errors import Refusal, Trouble
 from tests.simulator.live.world import World
@@ -115,6 +115,6 @@ async def test_only_debug_pods_are_removed(alpha: World, debugging: Debugging) -
 
 async def test_a_read_only_environment_gets_no_debug_container(alpha: World, debugging: Debugging) -> None:
     await alpha.deploy(replicas=1)
-    await alpha.live.set_read_only("lab", True)
+    await alpha.backend.guards.set_read_only("lab", True)
     with pytest.raises(Refusal, match="read-only"):
         await started(debugging, (await alpha.pods())[0])

@@ -14,12 +14,12 @@ from core.kube.tables.kinds import DEPLOYMENT, JOB, NAMESPACE, NODE, POD, SERVIC
 from core.operations.diagnosis.explaining import Diagnoses
 from core.support.errors import NotFound
 from tests.simulator.kubernetes.builders import template
-from tests.simulator.live.world import World, metadata
+from tests.simulator.live.world import NoMachines, World, metadata
 
 
 @pytest.fixture
 def why(alpha: World) -> Diagnoses:
-    return Diagnoses(alpha.live._connections)
+    return Diagnoses(alpha.live._connections, NoMachines())
 
 
 def deploy(alpha: World, name: str, replicas: int = 1, **spec: Any) -> Target:

@@ -159,7 +159,7 @@ async def test_the_reason_of_a_refused_drain_is_in_the_journal(alpha: World) -> 
     await alpha.running.ready(1)
     _messages, finished = await alpha.perform("drain", alpha.target(NODE, "kube-2"))
     assert finished.failed == 1
-    entry = (await alpha.live.journal(JournalQuery(action="drain")))[0]
+    entry = (await alpha.backend.journal.find(JournalQuery(action="drain")))[0]
     assert entry.result == "failed"
     assert "no controller would recreate these pods of node kube-2: default/lonely" in entry.error
 
@@ -202,23 +202,23 @@ async def test_guardrails_are_enforced(alpha: World, tmp_path: Path, monkeypatch
 
 async def test_a_context_of_production_is_read_only_until_the_user_decides(alpha: World) -> None:
     web = Target(ClusterRef.of_context("eu-prod"), DEPLOYMENT, "web", "default")
-    assert await alpha.live.read_only("@eu-prod")
+    assert await alpha.backend.guards.read_only_among(["@eu-prod"])
     with pytest.raises(Refusal, match="context @eu-prod is read-only"):
         await alpha.perform("scale-up", web)
-    await alpha.live.set_read_only("@eu-prod", False)
+    await alpha.backend.guards.set_read_only("@eu-prod", False)
     assert (await alpha.perform("scale-up", web))[1].failed == 1, "there is no such cluster here"
-    assert not await alpha.live.read_only("@staging")
+    assert not await alpha.backend.guards.read_only_among(["@staging"])
 
 
 async def test_a_read_only_environment_refuses_changes(alpha: World) -> None:
     web = await alpha.deploy(replicas=1)
-    await alpha.live.set_read_only("lab", True)
-    assert await alpha.live.read_only("lab")
+    await alpha.backend.guards.set_read_only("lab", True)
+    assert await alpha.backend.guards.read_only_among(["lab"])
     with pytest.raises(Refusal, match="read-only"):
         await alpha.perform("restart", web)
     with pytest.raises(Refusal, match="read-only"):
         await alpha.live.replace(web, "a: 1", "a: 2")
-    await alpha.live.set_read_only("lab", False)
+    await alpha.backend.guards.set_read_only("lab", False)
     assert (await alpha.perform("restart", web))[1].done == 1
 
 
@@ -228,7 +228,7 @@ async def test_a_denied_access_review_refuses_the_operation(alpha: World) -> Non
         alpha.live._connections.opened.reviews._cluster = guest  # type: ignore[attr-defined]
         with pytest.raises(Refusal, match="you may not patch deployments in namespace default"):
             await alpha.perform("restart", web)
-    assert (await alpha.live.journal(JournalQuery(action="restart"))) == []
+    assert (await alpha.backend.journal.find(JournalQuery(action="restart"))) == []
 
 
 async def test_an_unknown_operation_and_an_empty_selection_are_refused(alpha: World) -> None:
@@ -242,14 +242,14 @@ async def test_every_operation_is_in_the_journal_with_its_command(alpha: World) 
     web = await alpha.deploy(replicas=1)
     await alpha.perform("scale", web, replicas=2)
     await alpha.perform("undo", web, revision=7)
-    failed, done = await alpha.live.journal(JournalQuery(environment="lab"))
+    failed, done = await alpha.backend.journal.find(JournalQuery(environment="lab"))
     assert (done.action, done.subject, done.result) == ("scale", "Deployment default/web", "succeeded")
     assert done.command == "kubectl --context=alpha -n default scale deployment/web --replicas=2"
     assert done.ended is not None
     assert done.ended >= done.started
     assert failed.result == "failed"
     assert "has no revision 7" in failed.error
-    assert [entry.action for entry in await alpha.live.journal(JournalQuery(text="REVISION 7"))] == ["undo"]
+    assert [entry.action for entry in await alpha.backend.journal.find(JournalQuery(text="REVISION 7"))] == ["undo"]
 
 
 async def test_a_cancelled_operation_is_cancelled_in_the_journal(alpha: World) -> None:
@@ -262,7 +262,7 @@ async def test_a_cancelled_operation_is_cancelled_in_the_journal(alpha: World) -
         async for update in updates:
             if "cannot be evicted yet" in update.text:
                 break
-    entry = (await alpha.live.journal(JournalQuery(action="drain")))[0]
+    entry = (await alpha.backend.journal.find(JournalQuery(action="drain")))[0]
     assert entry.result == "cancelled"
 
 
@@ -271,11 +271,11 @@ async def test_revealing_a_secret_is_in_the_journal(alpha: World) -> None:
     alpha.running.objects.create("secrets", secret)
     target = alpha.target(SECRET, "s")
     assert await alpha.live.secret(target) == {"password": b"hunter2", "raw": b"\xff"}
-    assert "hunter2" not in repr(await alpha.live.journal(JournalQuery()))
+    assert "hunter2" not in repr(await alpha.backend.journal.find(JournalQuery()))
     assert "aHVudGVyMg" not in await alpha.live.describe(target)
     assert "aHVudGVyMg" not in await alpha.live.yaml(target)
     assert "aHVudGVyMg" in await alpha.live.yaml(target, reveal=True)
-    assert [entry.action for entry in await alpha.live.journal(JournalQuery())] == ["reveal"]
+    assert [entry.action for entry in await alpha.backend.journal.find(JournalQuery())] == ["reveal"]
 
 
 def test_commands_contain_the_arguments(alpha: World) -> None:

@@ -59,7 +59,7 @@ async def test_a_shell_has_input_output_and_exit_status(alpha: World) -> None:
     async with alpha.live.shell(pod, ["false"]) as terminal:
         assert [piece async for piece in terminal.output()]
         assert terminal.status == 3
-    entries = await alpha.live.journal(JournalQuery(action="shell"))
+    entries = await alpha.backend.journal.find(JournalQuery(action="shell"))
     assert [entry.subject for entry in entries] == [str(pod)] * 2
     assert entries[0].command == f"kubectl --context=alpha -n default exec -it {pod.name} -- sh"
 

@@ -7,16 +7,16 @@ from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import Any, NoReturn
 
 from core.api.objects import ClusterRef, Kind, Target
 from core.api.operations import Finished, Progress
+from core.backend import Backend
 from core.kube.authorization.reviews import AccessReviews
 from core.kube.client.api import Cluster
 from core.kube.objects.discovery import Kinds
+from core.kube.rows import PodRow
 from core.kube.tables.kinds import DEPLOYMENT, POD
-from core.machines.ssh.access import Access
-from core.machines.ssh.connection import Connection
 from core.operations.connections import ClusterClient
 from core.operations.service import Live
 from core.simulator.kubernetes.hooks import Streams
@@ -38,7 +38,7 @@ class SingleConnection:
     def __init__(self, opened: Cluster) -> None:
         self.opened = ClusterClient(opened, Kinds(opened), AccessReviews(opened))
 
-    def clusters(self) -> Sequence[ClusterRef]:
+    async def clusters(self) -> Sequence[ClusterRef]:
         return [ALPHA]
 
     async def client(self, ref: ClusterRef) -> ClusterClient:
@@ -46,17 +46,18 @@ class SingleConnection:
             raise Trouble(f"cluster {ref.cluster} does not exist", where=ref.environment)
         return self.opened
 
-    async def machine(self, ref: ClusterRef, name: str) -> Connection:
-        raise Trouble("this machine has no address yet", where=name)
-
-    async def voter(self, ref: ClusterRef) -> Connection:
-        raise Trouble("this cluster has no machines", where=str(ref))
-
-    async def access(self, ref: ClusterRef, name: str) -> Access:
-        raise Trouble("this machine has no address yet", where=name)
-
     async def close(self) -> None:
         await self.opened.cluster.close()
+
+
+class NoMachines:
+    """The nodes of a served cluster, which have no machines."""
+
+    async def inspect_units(self, cluster: ClusterRef, node: str, units: Sequence[str]) -> NoReturn:
+        raise Trouble("this machine has no address yet", where=node)
+
+    async def stop_containers(self, cluster: ClusterRef, pod: PodRow) -> NoReturn:
+        raise Trouble("this machine has no address yet", where=pod.spec.node_name)
 
 
 @dataclass
@@ -66,8 +67,12 @@ class World:
     running: Running
     served: Served
     store: Store
-    live: Live
+    backend: Backend
     cluster: Cluster
+
+    @property
+    def live(self) -> Live:
+        return self.backend.live
 
     async def deploy(self, name: str = "web", replicas: int = 2, image: str = "nginx:1.29", **spec: Any) -> Target:
         """A Deployment with all its pods ready."""
@@ -129,11 +134,12 @@ async def world(directory: Path) -> AsyncIterator[World]:
         with_tar(served, directory)
         with Store(directory / "home") as store:
             _deployed(store)
-            live = Live(store, SingleConnection(served.cluster()))
+            connection = SingleConnection(served.cluster())
+            backend = Backend(store, connections=connection)
             try:
-                yield World(running, served, store, live, live._connections.opened.cluster)  # type: ignore[attr-defined]
+                yield World(running, served, store, backend, connection.opened.cluster)
             finally:
-                await live.close()
+                await backend.close()
 
 
 def with_tar(served: Served, directory: Path) -> None:

@@ -30,7 +30,7 @@ async def node_of(lab: Applications, claim: str) -> str:
 async def restore(lab: Applications) -> str:
     """Go back to the first snapshot; returns the report."""
     lab.report.texts.clear()
-    outcome = await lab.backend.restores.restore(RestoreSource("lab", SNAPSHOTS), lab.report)
+    outcome = await lab.backend.restores.restore_from(RestoreSource("lab", SNAPSHOTS), lab.report)
     assert outcome.good, "\n".join(lab.report.texts)
     return "\n".join(lab.report.texts)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from core.api.home.documents import OtherDraft
+from core.api.home.documents import SavedDraft
 from core.api.home.runs import Preview
 from tests.tui.conftest import Open
 from tests.tui.documents.test_documents import opened
@@ -77,7 +77,7 @@ async def test_a_stale_draft_is_shown_next_to_the_changes_deployed_since(console
 
 
 async def test_the_draft_of_another_user_is_reported_shown_and_adopted(console: Open, fake: FakeBackend) -> None:
-    other_draft = OtherDraft("bob", THEIRS, 1, ancestor=SAMPLE)
+    other_draft = SavedDraft("bob", THEIRS, 1, ancestor=SAMPLE)
     fake.documents.states["lab"] = replace(fake.documents.states["lab"], others=(other_draft,))
     fake.statuses["lab"] = replace(fake.statuses["lab"], draft=True)
     async with console() as driven:

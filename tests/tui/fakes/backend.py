@@ -13,7 +13,7 @@ from core.api.status import EndpointStatus, EnvironmentStatus
 from core.catalogue import entries
 from core.model.catalogue.composition import AdditionRequest
 from core.model.catalogue.entry import Entry
-from core.support.errors import Refusal, Trouble
+from core.support.errors import NotFound, Refusal, Trouble
 from tests.tui.fakes.changes import FakeChanges
 from tests.tui.fakes.comparison import FakeComparison, FakeSearch
 from tests.tui.fakes.contexts import FakeContexts
@@ -21,7 +21,7 @@ from tests.tui.fakes.debugging import FakeDebugging, FakeIncidents
 from tests.tui.fakes.diagnosis import FakeDiagnosis
 from tests.tui.fakes.documents import FakeDocuments
 from tests.tui.fakes.environments import FakeEnvironments
-from tests.tui.fakes.live import FakeGuards, FakeLive
+from tests.tui.fakes.live import FakeGuards, FakeJournal, FakeLive
 from tests.tui.fakes.releases import FakeReleases
 from tests.tui.fakes.runs import FakeRuns
 
@@ -61,7 +61,8 @@ class FakeBackend:
         self.runs.calls, self.runs.failures = self.calls, self.failures
         self.documents.calls, self.documents.failures = self.calls, self.failures
         self.diagnosis.calls = self.calls
-        self.runs.guard = self._guard
+        self.runs.guard, self.runs.require, self.runs.read_only = self._guard, self.require, self.live.read_only_list
+        self.journal = FakeJournal(self.live)
         self.guards = FakeGuards(self.live)
 
     @property
@@ -80,6 +81,10 @@ class FakeBackend:
     def tables(self) -> FakeLive:
         return self.live
 
+    @property
+    def machines(self) -> FakeLive:
+        return self.live
+
     async def finish_opening(self) -> None:
         self._call("finish_opening")
 
@@ -96,10 +101,11 @@ class FakeBackend:
 
     async def status(self, environment: str) -> EnvironmentStatus:
         self._call("status", environment)
-        return self.statuses[environment]
+        return self.require(environment)
 
     async def endpoints(self, environment: str) -> builtins.list[EndpointStatus]:
         self._call("endpoints", environment)
+        self.require(environment)
         return self.endpoint_list.get(environment, [])
 
     async def host_logs(
@@ -116,17 +122,24 @@ class FakeBackend:
         self._call("catalogue")
         return entries(category, tag, text)
 
+    def entry(self, name: str) -> Entry:
+        for entry in entries():
+            if entry.id == name:
+                return entry
+        raise Refusal(f"the catalogue has no entry {name}")
+
     def troubles(self) -> builtins.list[str]:
         return self.catalogue_trouble_list
 
-    async def add(self, environment: str, order: AdditionRequest) -> str:
+    async def add(self, environment: str, request: AdditionRequest) -> str:
         self._call("add", environment)
-        self.orders.append(order)
-        return f"{environment}: {order.name} is in the draft"
+        self.require(environment)
+        self.orders.append(request)
+        return f"{environment}: {request.name} is in the draft"
 
     async def follow(self, environment: str) -> AsyncIterator[EnvironmentStatus]:
         self._call("changes", environment)
-        yield self.statuses[environment]
+        yield self.require(environment)
         queue = self.queue(environment)
         while True:
             change = await queue.get()
@@ -137,6 +150,12 @@ class FakeBackend:
 
     def refresh(self) -> None:
         self._call("refresh")
+
+    def require(self, environment: str) -> EnvironmentStatus:
+        """The status of an environment that must exist."""
+        if environment not in self.statuses:
+            raise NotFound(f"there is no environment {environment}")
+        return self.statuses[environment]
 
     def queue(self, environment: str) -> asyncio.Queue[EnvironmentStatus | Trouble]:
         """The queue with the next results of `follow` for this environment."""
@@ -152,8 +171,9 @@ class FakeBackend:
             raise self.failures[call[0]]
 
     def _guard(self, environment: str, component: str, name: str) -> None:
-        status = self.statuses[environment]
-        found = next(one for one in status.components if one.name == component)
-        reason = action(name).guard(Selection(status, found))
-        if reason is not None:
+        status = self.require(environment)
+        selected = next((part for part in status.components if part.name == component.partition("/")[0]), None)
+        if selected is None:
+            raise NotFound(f"there is no component {component} in environment {environment}")
+        if reason := action(name).guard(Selection(status, selected)):
             raise Refusal(reason)

@@ -23,6 +23,7 @@ from core.engine.events import (
     ApplyStarted,
     Event,
     Outcome,
+    RunStarted,
     StageStarted,
     StepFinished,
     StepInfo,
@@ -187,6 +188,9 @@ def finished(target: str, phase: str, outcome: Outcome = "done", text: str = "")
 
 
 EVENTS: list[Event] = [
+    RunStarted(
+        time=RUN.started, environment="lab", deployment=7, action=RUN.action, owner=RUN.owner, host="quay", pid=1
+    ),
     StageStarted(time=NOON - 21, stage=1, stages=1, steps=STEPS),
     *(finished("kube-1", phase, "unchanged") for phase, targets in _PHASES.items() if "kube-1" in targets),
     finished("alpha", "pki", "unchanged"),

@@ -8,10 +8,10 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from core.api.home.choices import CloudChoices
-from core.api.home.documents import DocumentState
+from core.api.home.documents import DocumentState, SavedDraft
 from core.model.document import DocumentError, parse
 from core.model.problem import Problem
-from core.support.errors import Refusal, Trouble
+from core.support.errors import NotFound, Refusal, Trouble
 
 SAMPLE = """\
 environment: lab
@@ -40,7 +40,16 @@ class FakeDocuments:
 
     async def state(self, environment: str) -> DocumentState:
         self._call("state", environment)
-        return self.states[environment]
+        return self._require(environment)
+
+    async def drafts(self, environment: str) -> Sequence[SavedDraft]:
+        state = self._require(environment)
+        own = [] if state.draft is None else [SavedDraft(state.author, state.draft, state.base or 0, state.updated)]
+        return [*own, *state.others]
+
+    async def apply(self, text: str, file: str, base: int | None = None) -> str:
+        parse(text, file)
+        return f"{await self.save(text, base=base)}: draft saved"
 
     async def problems(self, text: str, file: str = "document") -> Sequence[Problem]:
         try:
@@ -53,19 +62,31 @@ class FakeDocuments:
         self._call("save", text, base)
         if found := await self.problems(text):
             raise Refusal("; ".join(map(str, found)))
-        return parse(text).name
+        name = parse(text).name
+        state = self.states.get(name, DocumentState(name, None, None))
+        self.states[name] = replace(state, draft=text, base=state.version if base is None else base, author="ada")
+        return name
 
     async def discard(self, environment: str) -> None:
         self._call("discard", environment)
+        self.states[environment] = state = replace(self._require(environment), draft=None, base=None, author="")
+        if state.deployed is None:
+            del self.states[environment]
 
     async def rename(self, environment: str, name: str) -> None:
         self._call("rename", environment, name)
+        if self._require(environment).deployed is not None:
+            raise Refusal("it was deployed, and its machines have its name", where=environment)
+        self._copy(environment, name)
+        del self.states[environment]
 
     async def clone(self, environment: str, name: str) -> None:
         self._call("clone", environment, name)
+        self._copy(environment, name)
 
     async def export(self, environment: str, path: Path) -> Path:
         self._call("export", environment, path)
+        self.files[path.name] = self._require(environment).text
         return path
 
     async def read(self, path: Path) -> str:
@@ -84,6 +105,17 @@ class FakeDocuments:
     def called(self, name: str) -> list[tuple[object, ...]]:
         """The calls of this method, in order."""
         return [call for call in self.calls if call[0] == name]
+
+    def _require(self, environment: str) -> DocumentState:
+        if environment not in self.states:
+            raise NotFound(f"there is no environment {environment}")
+        return self.states[environment]
+
+    def _copy(self, environment: str, name: str) -> None:
+        if name in self.states:
+            raise Refusal(f"environment {name} exists already")
+        text = self._require(environment).text.replace(f"environment: {environment}", f"environment: {name}", 1)
+        self.states[name] = DocumentState(name, None, text, base=0, author="ada")
 
     def _call(self, *call: object) -> None:
         self.calls.append(call)

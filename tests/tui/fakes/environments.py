@@ -22,6 +22,9 @@ class FakeEnvironments:
     async def list(self) -> builtins.list[EnvironmentStatus]:
         return await self.backend.list()
 
+    async def get(self, environment: str) -> EnvironmentStatus:
+        return self.backend.require(environment)
+
     async def status(self, environment: str) -> EnvironmentStatus:
         return await self.backend.status(environment)
 

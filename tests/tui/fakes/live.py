@@ -16,7 +16,7 @@ from core.api.status import EndpointStatus
 from core.api.tables import LiveRow, SourceState, TableChanged, TableQuery, TableShape
 from core.api.views import EtcdView, GatewayView, Reachability, Usage
 from core.model.schema.guardrails import Guardrails
-from core.support.errors import Trouble
+from core.support.errors import NotFound, Refusal, Trouble
 
 
 @dataclass
@@ -66,7 +66,7 @@ class FakeTerminal:
 
 @dataclass
 class FakeLive:
-    """Implements `LiveApi`; `failures` maps method names to the errors that they raise."""
+    """Implements `LiveApi` and `MachinesApi`; `failures` maps method names to the errors that they raise."""
 
     cluster_list: list[ClusterRef] = field(default_factory=list)
     kind_list: list[Kind] = field(default_factory=list)
@@ -103,6 +103,16 @@ class FakeLive:
         self._call("kinds", cluster)
         return self.kind_list
 
+    async def kind(self, cluster: ClusterRef, name: str) -> Kind:
+        for kind in self.kind_list:
+            if name.lower() in kind.names:
+                return kind
+        raise Refusal(f"the cluster has no kind {name}")
+
+    async def require_namespace(self, cluster: ClusterRef, name: str) -> None:
+        if name not in await self.namespaces(cluster):
+            raise NotFound(f"namespace {name} does not exist", where=str(cluster))
+
     async def namespaces(self, cluster: ClusterRef) -> Sequence[str]:
         self._call("namespaces", cluster)
         return ["default", "kube-system"]
@@ -110,11 +120,13 @@ class FakeLive:
     @asynccontextmanager
     async def listing(self, query: TableQuery) -> AsyncIterator[FakeListing]:
         self._call("listing", query)
+        if query.resource not in self.listings:
+            raise Refusal(f"the cluster has no kind {query.resource}")
         yield self.listings[query.resource]
 
-    async def rights(self, wanted: Sequence[tuple[ClusterRef, Right]]) -> Rights:
+    async def rights(self, questions: Sequence[tuple[ClusterRef, Right]]) -> Rights:
         self._call("rights")
-        return Rights({one: self.answers.get(one) for one in wanted})
+        return Rights({one: self.answers.get(one) for one in questions})
 
     async def access_rules(self, cluster: ClusterRef, namespace: str) -> AccessRules:
         self._call("access_rules", cluster, namespace)
@@ -246,17 +258,6 @@ class FakeLive:
         self._call("reachability", endpoint)
         return self.reach.get(endpoint.address, Reachability(True, 0.012, "answers in 12 ms"))
 
-    async def journal(self, query: JournalQuery) -> Sequence[JournalEntry]:
-        self._call("journal", query)
-        return self.entries
-
-    async def read_only(self, environment: str) -> bool:
-        return environment in self.read_only_list
-
-    async def set_read_only(self, environment: str, on: bool) -> None:
-        self._call("set_read_only", environment, on)
-        (self.read_only_list.add if on else self.read_only_list.discard)(environment)
-
     async def check_allowed(self, name: str, targets: Sequence[Target], arguments: Arguments | None = None) -> None:
         self._call("check_allowed", name, tuple(targets), arguments)
 
@@ -281,3 +282,33 @@ class FakeGuards:
 
     async def guardrails(self) -> Guardrails:
         return self.live.rails
+
+    async def set_read_only(self, place: str, on: bool) -> None:
+        live = self.live
+        live._call("set_read_only", place, on)
+        (live.read_only_list.add if on else live.read_only_list.discard)(place)
+        text = f"{place} is {'read-only' if on else 'writable'}"
+        number = max((entry.id for entry in live.entries), default=0) + 1
+        entry = JournalEntry(number, 0.0, 0.0, "ada", "read-only", place, "", place, "succeeded", text, "", "")
+        live.entries.insert(0, entry)
+
+
+@dataclass
+class FakeJournal:
+    """Implements `JournalApi` with the entries that a `FakeLive` holds, newest first."""
+
+    live: FakeLive
+
+    async def find(self, query: JournalQuery) -> Sequence[JournalEntry]:
+        self.live._call("journal", query)
+        return [entry for entry in self.live.entries if _matches(entry, query)][: query.most]
+
+
+def _matches(entry: JournalEntry, query: JournalQuery) -> bool:
+    fields = ("environment", "cluster", "action", "result")
+    texts = [entry.user, entry.action, entry.environment, entry.cluster, entry.subject, entry.text, entry.error]
+    return (
+        all(getattr(query, name) in (None, "", getattr(entry, name)) for name in fields)
+        and query.text.lower() in "\n".join([*texts, entry.command]).lower()
+        and entry.started >= (query.since or 0.0)
+    )

@@ -12,9 +12,9 @@ from core.actions import ACTIONS, LIVE_ACTIONS, Selection, action
 from core.actions.guardrails import check_names, is_read_only, text_to_type
 from core.api.objects import ClusterRef, Target
 from core.api.status import ComponentStatus, EnvironmentStatus
+from core.backend.guards import read_guardrails
 from core.kube.tables.kinds import DEPLOYMENT, NAMESPACE, POD
 from core.model.schema.guardrails import READ_ONLY, Guardrail, Guardrails
-from core.operations.guards import read_guardrails
 from core.store.settings import read_settings
 from core.support.errors import Refusal
 

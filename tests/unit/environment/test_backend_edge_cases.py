@@ -33,7 +33,7 @@ async def test_a_document_of_another_version_does_not_hide_the_other_environment
 
 async def test_a_kubeconfig_of_what_is_not_deployed_far_enough_is_refused(store: Store) -> None:
     with pytest.raises(Refusal, match="not known yet"):
-        await deployed(store).clusters.kubeconfig("lab", "alpha")
+        await deployed(store).kubeconfigs.text("lab", "alpha")
 
 
 async def test_an_environment_is_not_abandoned_under_a_live_run(store: Store) -> None:
@@ -60,7 +60,7 @@ async def test_a_plan_makes_no_key(store: Store) -> None:
     files = {path for path in store.home.rglob("*") if path.is_file()}
     # Without root the provider says what is missing; it must have left nothing behind, either.
     with suppress(Trouble):
-        await backend.runs.planned("lab")
+        await backend.plans.deployment("lab")
     assert {path for path in store.home.rglob("*") if path.is_file()} == files
 
 
@@ -71,7 +71,7 @@ async def test_what_was_done_to_environments_is_in_the_journal_after_they_are_go
         await backend.runs.abandon("lab")
     lock.release()
     await backend.runs.abandon("lab")
-    succeeded, refused = await backend.live.journal(JournalQuery(environment="lab"))
+    succeeded, refused = await backend.journal.find(JournalQuery(environment="lab"))
     assert (succeeded.action, succeeded.result, succeeded.command) == ("abandon", "succeeded", "gondolier abandon lab")
     assert refused.result == "failed"
     assert "a run by" in refused.error
@@ -79,7 +79,7 @@ async def test_what_was_done_to_environments_is_in_the_journal_after_they_are_go
 
 async def test_nothing_is_done_to_a_read_only_environment(store: Store) -> None:
     backend = deployed(store)
-    await backend.live.set_read_only("lab", True)
+    await backend.guards.set_read_only("lab", True)
     for work in (
         backend.runs.deploy("lab"),
         backend.runs.act("lab", "web", "scale-pod-up"),
@@ -87,8 +87,8 @@ async def test_nothing_is_done_to_a_read_only_environment(store: Store) -> None:
     ):
         with pytest.raises(Refusal, match="read-only"):
             await work
-    await backend.live.set_read_only("lab", False)
-    entries = await backend.live.journal(JournalQuery(action="read-only"))
+    await backend.guards.set_read_only("lab", False)
+    entries = await backend.journal.find(JournalQuery(action="read-only"))
     assert [entry.command for entry in entries] == ["gondolier read-only lab off", "gondolier read-only lab on"]
     assert "forgotten" in await backend.runs.abandon("lab")
 
@@ -99,5 +99,5 @@ async def test_deployed_clusters_are_known_and_refused_until_they_can_be_reached
     with pytest.raises(Trouble, match="not known yet"):
         await backend.live.namespaces((await backend.live.clusters())[0])
     with pytest.raises(Trouble, match="has no address yet"):
-        await backend.live.ssh((await backend.live.clusters())[0], "kube-1")
+        await backend.machines.ssh((await backend.live.clusters())[0], "kube-1")
     await backend.live.close()

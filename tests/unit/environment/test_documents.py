@@ -15,7 +15,7 @@ from click.testing import CliRunner, Result
 from core.backend import Backend
 from core.backend.documents.drafts import Documents
 from core.backend.records import Records
-from core.cli.environments.drafts import tell_drafts
+from core.cli.environments.drafts import print_draft_notes
 from core.cli.main import main
 from core.model.document import parse
 from core.store import Store
@@ -256,10 +256,10 @@ async def test_a_plan_and_a_deployment_say_whose_draft_they_leave_out(
     await drafted(documents)
     deploy(store, "lab")
     store.drafts.save("lab", await documents.sample("lab"), "somebody-else")
-    await tell_drafts(Backend(store), "lab")
+    await print_draft_notes(Backend(store), "lab")
     note = "note: somebody-else also has a draft of lab, based on version 1: a deployment uses the deployed version\n"
     assert capsys.readouterr().err == note
-    await tell_drafts(Backend(store), "none")
+    await print_draft_notes(Backend(store), "none")
     assert capsys.readouterr().err == ""
 
 

@@ -8,8 +8,9 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
+from core.api.home.orphans import Orphan
 from core.backend.maintenance import orphans
-from core.backend.maintenance.orphans import Orphan, remove_orphan
+from core.backend.maintenance.orphans import remove_orphan
 from core.cli.main import main
 from core.model.schema.providers import OpenStack
 from core.store.store import Store

@@ -75,48 +75,48 @@ async def test_a_killed_abandonment_is_finished_and_its_newest_entry_is_whole(
         await backend.runs.abandon("lab")
     await backend.runs.abandon("lab")
     assert files_below(backend.store.home / "keys") == files_below(backend.store.home / "snapshots") == {}
-    backend.trash.restore(backend.trash.entries()[0].id)
+    await backend.trash.restore((await backend.trash.entries())[0].id)
     assert is_back(backend.store)
 
 
-def test_a_killed_removal_leaves_one_whole_entry(backend: Backend, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_killed_removal_leaves_one_whole_entry(backend: Backend, monkeypatch: pytest.MonkeyPatch) -> None:
     kill_at(monkeypatch, 0)
     with pytest.raises(Killed):
         trash_cluster(backend.store, "lab", "alpha", DOCUMENT)
     trash_cluster(backend.store, "lab", "alpha", DOCUMENT)
-    (entry,) = backend.trash.entries()
-    backend.trash.restore(entry.id)
+    (entry,) = await backend.trash.entries()
+    await backend.trash.restore(entry.id)
     assert is_back(backend.store)
 
 
-def test_a_cluster_starts_from_the_newest_snapshot_that_is_whole(backend: Backend) -> None:
+async def test_a_cluster_starts_from_the_newest_snapshot_that_is_whole(backend: Backend) -> None:
     write_private(backend.store.home / SNAPSHOT.replace("20260101", "20260102"), FILES[SNAPSHOT][:-9])
     entry = trash_cluster(backend.store, "lab", "alpha", DOCUMENT)
     assert entry is not None
-    assert f"will start from {Path(SNAPSHOT).name}" in backend.trash.restore(entry.id)
+    assert f"will start from {Path(SNAPSHOT).name}" in await backend.trash.restore(entry.id)
 
 
 async def test_nothing_in_use_is_overwritten(backend: Backend) -> None:
     store = backend.store
     await backend.runs.abandon("lab")
-    (entry,) = backend.trash.entries()
+    (entry,) = await backend.trash.entries()
     write_private(store.home / KEY, b"another")
     with pytest.raises(Refusal, match="other keys are in the way"):
-        backend.trash.restore(entry.id)
+        await backend.trash.restore(entry.id)
     assert store.environments.get("lab") is None
     store.environments.ensure("lab")
     with pytest.raises(Refusal, match="exists already"):
-        backend.trash.restore(entry.id)
-    assert ((store.home / KEY).read_bytes(), backend.trash.entries()) == (b"another", [entry])
+        await backend.trash.restore(entry.id)
+    assert ((store.home / KEY).read_bytes(), (await backend.trash.entries())) == (b"another", [entry])
 
 
-def test_a_cluster_whose_machines_have_the_names_of_another_is_refused(backend: Backend) -> None:
+async def test_a_cluster_whose_machines_have_the_names_of_another_is_refused(backend: Backend) -> None:
     store = backend.store
     entry = trash_cluster(store, "lab", "alpha", DOCUMENT)
     draft = store.drafts.save("lab", DOCUMENT.replace("alpha", "beta"), current_user())
     assert entry is not None
     with pytest.raises(Refusal, match="does not fit into the present document"):
-        backend.trash.restore(entry.id)
+        await backend.trash.restore(entry.id)
     assert (store.drafts.list("lab"), (store.home / KEY).exists(), store.locks.holder("lab")) == ([draft], False, None)
 
 

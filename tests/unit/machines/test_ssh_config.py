@@ -9,12 +9,12 @@ from pathlib import Path
 
 import pytest
 
+from core.backend.machines.ssh_command import ssh_command
 from core.environment.access.logins import declared_access
 from core.machines.ssh.config import SshHost, resolve_login
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.errors import LoginRefused, WrongHostKey
 from core.model.schema.providers import InventoryMachine
-from core.operations.machines import ssh_command
 from core.support.errors import Refusal
 from tests.unit.machines.agent import Agent
 from tests.unit.machines.conftest import SshdMaker

@@ -15,8 +15,9 @@ from core.kube.client.api import Cluster
 from core.kube.helm.table import ReleaseRow
 from core.kube.rows import Metadata
 from core.kube.tables.kinds import CONFIG_MAP
-from core.operations.connections import ClusterConnections
-from core.operations.performing.handlers import HANDLERS, Operation
+from core.operations.home import NodeAccess
+from core.operations.performing.handlers import HANDLERS
+from core.operations.performing.operation import Operation
 from core.support.errors import Refusal, Trouble
 from tests.unit.kube.conftest import kubeconfig
 
@@ -54,7 +55,7 @@ async def run(action: str, **arguments: Any) -> tuple[str, list[str]]:
         said.append(text)
 
     cluster = Cluster(kubeconfig("https://10.0.0.1:6443"), "alpha", context="alpha")
-    operation = Operation(cluster, cast(ClusterConnections, None), WEB, arguments, report)
+    operation = Operation(cluster, cast(NodeAccess, None), WEB, arguments, report)
     return await HANDLERS[action](operation), said
 
 

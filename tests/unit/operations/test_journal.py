@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import socket
 import subprocess
 import sys
@@ -11,14 +12,14 @@ from pathlib import Path
 import pytest
 
 from core.api.operations import JournalQuery
-from core.operations.journal import Journal
+from core.backend.journal import Journal
 from core.store.store import Store
 from core.support.processes import this_process
 
 _BEGIN = """
 import sys
 from pathlib import Path
-from core.operations.journal import Journal
+from core.backend.journal import Journal
 from core.store.store import Store
 with Store(Path(sys.argv[1])) as store, Journal(store).entry("drain", subject="Node kube-2"):
     print("begun", flush=True)
@@ -33,7 +34,7 @@ def store(tmp_path: Path) -> Iterator[Store]:
 
 
 def results(store: Store) -> list[tuple[str, str]]:
-    return [(entry.action, entry.result) for entry in Journal(store).find(JournalQuery())]
+    return [(entry.action, entry.result) for entry in asyncio.run(Journal(store).find(JournalQuery()))]
 
 
 def test_only_the_entry_of_a_killed_process_is_interrupted(store: Store) -> None:
@@ -46,7 +47,7 @@ def test_only_the_entry_of_a_killed_process_is_interrupted(store: Store) -> None
             other.kill()
             other.wait()
             assert results(store) == [("scale", "running"), ("drain", "interrupted")]
-    [left] = Journal(store).find(JournalQuery(result="interrupted"))
+    [left] = asyncio.run(Journal(store).find(JournalQuery(result="interrupted")))
     assert left.ended is None
     assert "its process ended before it was finished" in left.error
     assert results(store)[0] == ("scale", "succeeded")
@@ -72,4 +73,4 @@ def test_an_entry_records_whether_its_environment_was_simulated(store: Store) ->
     store.environments.delete("demo")
     with Journal(store).entry("scale", environment="demo"):
         pass
-    assert [entry.simulated for entry in Journal(store).find(JournalQuery())] == [False, True]
+    assert [entry.simulated for entry in asyncio.run(Journal(store).find(JournalQuery()))] == [False, True]

@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Sequence
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, cast
 
 import pytest
 
 from core.api.live.diagnosis import Diagnosis, Finding
 from core.api.objects import ClusterRef, Target
+from core.backend.machines.service import inspect_unit
 from core.kube.tables.kinds import NODE, POD
-from core.operations.diagnosis.machine_evidence import ask_machine
+from core.operations.diagnosis.machine_evidence import add_machine_evidence
+from core.operations.home import UnitReport
 from core.support.errors import Unreachable
 
 ALPHA = ClusterRef("lab", "alpha")
@@ -29,17 +31,17 @@ class Answer:
 
 @dataclass
 class Machine:
-    """A machine with these states and journals; also the connections that lead to it."""
+    """A machine with these states and journals; also the access to it."""
 
     states: dict[str, str] = field(default_factory=dict)
     journals: dict[str, list[str]] = field(default_factory=dict)
     away: bool = False
     name: str = "kube-2"
 
-    async def machine(self, ref: ClusterRef, name: str) -> Any:
+    async def inspect_units(self, ref: ClusterRef, name: str, units: Sequence[str]) -> list[UnitReport]:
         if self.away:
             raise Unreachable("port 22 refuses connections", where=name)
-        return self
+        return [await inspect_unit(cast("Any", self), ref, unit) for unit in units]
 
     async def run(self, command: str) -> Answer:
         return Answer(self.states.get(command.split()[2], "active") + "\n")
@@ -53,7 +55,7 @@ class Machine:
 async def asked(machine: Machine, *findings: Finding, target: Target = NODE_2) -> Diagnosis:
     reason = findings[0].text if findings else "node kube-2 is healthy"
     health = "bad" if findings else "good"
-    return await ask_machine(machine, Diagnosis(target, health, reason, findings))  # type: ignore[arg-type]
+    return await add_machine_evidence(machine, Diagnosis(target, health, reason, findings))  # type: ignore[arg-type]
 
 
 async def test_a_crashing_kubelet_is_told_with_its_error_once() -> None:

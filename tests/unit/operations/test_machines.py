@@ -12,9 +12,10 @@ import pytest
 
 from core.api.logs import LogSource
 from core.api.objects import ClusterRef
+from core.backend.machines.ssh_command import ssh_command
+from core.backend.machines.unit_logs import record, unit_log
 from core.machines.ssh.access import Access
 from core.machines.ssh.connection import Connection
-from core.operations.machines import record, ssh_command, unit_log
 from core.support.errors import Refusal, Trouble, Unreachable
 
 ALPHA = ClusterRef("lab", "alpha")
@@ -126,7 +127,7 @@ class _Flaky(_Machine):
 
 
 async def test_a_lost_connection_neither_loses_nor_repeats_lines(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("core.operations.machines._FIRST_PAUSE", 0.0)
+    monkeypatch.setattr("core.backend.machines.unit_logs._FIRST_PAUSE", 0.0)
     machine = _Flaky(
         "1.9 h etcd[1]: old", "2.1 h etcd[1]: twin", "2.1 h etcd[1]: twin", "2.1 h etcd[1]: twin", "3.0 h etcd[1]: new"
     )

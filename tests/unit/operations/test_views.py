@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from core.operations import etcd, gateway, haproxy
+from core.backend.machines import etcd, gateway, haproxy
 from core.support.errors import Trouble
 
 _ADMIN = """\

@@ -1,4 +1,7 @@
-"""Documents that come with the package."""
+"""Documents that ship with the package.
+
+They use only the simulated provider, so that they work on any computer.
+"""
 
 from __future__ import annotations
 

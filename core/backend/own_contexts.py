@@ -1,4 +1,4 @@
-"""Recognizes the contexts that lead to a home's own clusters, and those among them that log in as the home does."""
+"""Recognizes the contexts of a home's own clusters, and those among them that use the home's own login."""
 
 from __future__ import annotations
 
@@ -23,7 +23,14 @@ def own_clusters(home: Path, contexts: Iterable[KubeContext]) -> Mapping[str, Cl
     return {context.name: known[pem] for context in contexts for pem in _split(context.authority) if pem in known}
 
 
-def is_same_login(home: Path, context: KubeContext, cluster: ClusterRef) -> bool:
+def equivalent_clusters(home: Path, contexts: Iterable[KubeContext]) -> Mapping[str, ClusterRef]:
+    """Like `own_clusters`, but only for the contexts that add nothing to their environment's cluster."""
+    by_name = {context.name: context for context in contexts}
+    clusters = own_clusters(home, by_name.values())
+    return {name: ref for name, ref in clusters.items() if _is_same_login(home, by_name[name], ref)}
+
+
+def _is_same_login(home: Path, context: KubeContext, cluster: ClusterRef) -> bool:
     """Whether a context shows what its environment shows: as the administrator, in all namespaces."""
     if context.namespace or not context.user.keys() <= _CERTIFICATE_LOGIN:
         return False

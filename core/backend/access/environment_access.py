@@ -1,27 +1,27 @@
-"""Connections to clusters and machines, kept open while the console runs."""
+"""Access to the clusters and machines of environments, from the home's database and keys."""
 
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Mapping
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from core.api.objects import ClusterRef
-from core.kube.authorization.reviews import AccessReviews
 from core.kube.client.api import Cluster
+from core.kube.client.contexts import KubeContext
 from core.kube.client.embedded_kubeconfig import API_PORT, EmbeddedCertificates, embedded_kubeconfig
-from core.kube.client.servers import direct_route
-from core.kube.objects.discovery import Kinds
+from core.kube.client.kubeconfig import Kubeconfig
 from core.machines.ssh.access import Access
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.routes import route
-from core.operations.connections import ClusterClient
 from core.store.documents import parse_stored
 from core.store.environments import EnvironmentRecord
 from core.store.keys import keys_directory
 from core.store.machines import MachineRecord
 from core.store.store import Store
-from core.support.errors import NotFound, Refusal, Trouble
+from core.support.errors import NotFound, Refusal, Trouble, Unreachable
 
 if TYPE_CHECKING:
     from core.cluster.context import ClusterContext
@@ -33,8 +33,18 @@ _HOLDER = "super-admin"
 _VOTER_TIMEOUT = 5.0
 
 
-class StoredConnections:
-    """Connections to the clusters and machines in the database.
+@dataclass(frozen=True, slots=True)
+class ApiAccess:
+    """What a client needs for a cluster; `servers` are the URLs of its control planes, None if `server_url` has it."""
+
+    name: str
+    kubeconfig: Kubeconfig | KubeContext = field(repr=False)
+    servers: Mapping[str, str | None]
+    namespace: str = "default"
+
+
+class EnvironmentAccess:
+    """Resolves clusters and machines, and keeps SSH connections open.
 
     An environment is opened on first use, and opened again if its records in the database have changed since. The
     provider is never queried.
@@ -44,26 +54,34 @@ class StoredConnections:
         self._store = store
         self._contexts: dict[str, tuple[str, EnvironmentContext]] = {}
         self._machines: dict[str, list[MachineRecord]] = {}
-        self._clients: dict[ClusterRef, ClusterClient] = {}
-        self._apis: dict[ClusterRef, tuple[tuple[dict[str, str], EmbeddedCertificates], Cluster]] = {}
 
-    def clusters(self) -> list[ClusterRef]:
+    async def clusters(self) -> list[ClusterRef]:
         """The clusters of all deployed environments whose documents this version can read."""
         return [ref for record in self._store.environments.list() for ref in _stored_clusters(record)]
 
-    async def client(self, ref: ClusterRef) -> ClusterClient:
-        """The API of a cluster, with administrator rights.
+    async def api_access(self, ref: ClusterRef) -> ApiAccess:
+        """How to reach the API of a cluster with administrator rights.
 
         Raises:
             Refusal: the deployment has not reached the API server yet.
         """
-        cluster = await self._direct(ref) or await self._tunnelled(ref)
-        known = self._clients.get(ref)
-        if known is None or known.cluster is not cluster:
-            known = self._clients[ref] = ClusterClient(cluster, Kinds(cluster), AccessReviews(cluster))
-        return known
+        if access := self._direct(ref):
+            return access
+        cluster = await self._tunnelled(ref)
+        return ApiAccess(cluster.name, cluster.kubeconfig, dict.fromkeys(cluster.servers), cluster.namespace)
 
-    async def _direct(self, ref: ClusterRef) -> Cluster | None:
+    async def server_url(self, ref: ClusterRef, name: str) -> str:
+        """The URL of a control plane's API server for this process; it opens a tunnel if one is needed.
+
+        Raises:
+            Unreachable: the machine does not answer, or is no longer a control plane.
+        """
+        resolve = (await self._tunnelled(ref)).servers.get(name)
+        if resolve is None:
+            raise Unreachable("it is no longer a control plane", where=name)
+        return await resolve()
+
+    def _direct(self, ref: ClusterRef) -> ApiAccess | None:
         """The API of a cluster at its control planes' addresses; None if one is unknown or not directly reachable.
 
         Needs only the database and the key files, so the modules that deploy environments are not imported.
@@ -82,14 +100,8 @@ class StoredConnections:
         if any(found.jump is not None for found in routes.values()):
             return None
         servers = {name: f"https://{found.address}:{API_PORT}" for name, found in routes.items()}
-        known = self._apis.get(ref)
-        if known is None or known[0] != (servers, certificates):
-            kubeconfig = embedded_kubeconfig(ref.cluster, next(iter(servers.values())), _HOLDER, certificates)
-            ways = {name: direct_route(url) for name, url in servers.items()}
-            self._apis[ref] = (servers, certificates), Cluster(kubeconfig, ref.cluster, servers=ways)
-            if known is not None:
-                await known[1].retire("the addresses or certificates of its control planes have changed")
-        return self._apis[ref][1]
+        kubeconfig = embedded_kubeconfig(ref.cluster, next(iter(servers.values())), _HOLDER, certificates)
+        return ApiAccess(ref.cluster, kubeconfig, servers)
 
     async def _tunnelled(self, ref: ClusterRef) -> Cluster:
         """The API of a cluster over SSH; the error says what is missing if the cluster is not deployed far enough."""
@@ -145,12 +157,14 @@ class StoredConnections:
                 return connection
         raise trouble
 
-    async def access(self, ref: ClusterRef, name: str) -> Access:
+    async def ssh_access(self, ref: ClusterRef, name: str) -> Access:
         """The SSH access to a machine."""
         return (await self._with_machines(ref)).machine_access.access(name)
 
     async def _with_machines(self, ref: ClusterRef) -> EnvironmentContext:
-        """The environment; raises `Refusal` if its cluster has no machines of ours."""
+        """The environment; raises `Refusal` if Gondolier did not create its cluster."""
+        if ref.context:
+            raise Refusal(f"{ref} was not created by Gondolier, which therefore cannot log in to its machines")
         context = await self._environment(ref.environment)
         if context.existing is not None:
             what = "its cluster was not created by Gondolier, which therefore cannot log in to its machines"
@@ -163,18 +177,12 @@ class StoredConnections:
     async def close(self) -> None:
         """Close all connections."""
         contexts, self._contexts = self._contexts, {}
-        self._clients.clear()
-        apis, self._apis = self._apis, {}
-        await asyncio.gather(
-            *(context.close() for _, context in contexts.values()), *(cluster.close() for _, cluster in apis.values())
-        )
+        await asyncio.gather(*(context.close() for _, context in contexts.values()))
 
     async def _environment(self, name: str) -> EnvironmentContext:
         from core.environment.context import EnvironmentContext
 
-        record = self._store.environments.get(name)
-        if record is None:
-            raise NotFound(f"environment {name} does not exist", fix="`gondolier environments` lists them")
+        record = self._store.environments.require(name)
         if record.document is None:
             raise Refusal("the environment has not been deployed yet", where=name, fix=f"`gondolier deploy {name}`")
         known = self._contexts.get(name)

@@ -10,9 +10,9 @@ from datetime import datetime
 from typing import Any
 
 from core.api.views import GatewayView, PublicationView
+from core.backend.machines.haproxy import COMMANDS, HaproxyStatus, parse
 from core.cluster.daemons.gateway import STATUS
 from core.machines.ssh.connection import Connection
-from core.operations.haproxy import COMMANDS, HaproxyStatus, parse
 from core.support.errors import Trouble
 
 _SOCKET = "/run/haproxy/admin.sock"

@@ -1,0 +1,103 @@
+"""The interfaces for environments in encrypted files: exports, imports, backups and restores."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Protocol
+
+from core.api.home.foreground import Outcome
+from core.api.home.printer import Printer
+from core.api.home.prompts import Passphrase
+from core.api.home.reports import Report
+
+
+@dataclass(frozen=True, slots=True)
+class BackupLabel:
+    """What a backup says without its passphrase; `time` is in seconds since the epoch."""
+
+    environment: str
+    time: float
+    clusters: tuple[str, ...]
+    volumes: int
+
+
+@dataclass(frozen=True, slots=True)
+class BackupFile:
+    """A backup or an export; `problem` is empty if there is none. Format 1 has no label, a damaged file no format."""
+
+    path: Path
+    size: int
+    format: int | None
+    label: BackupLabel | None
+    problem: str
+
+
+@dataclass(frozen=True, slots=True)
+class RestorePoint:
+    """A backup or a snapshot of `environment` that can be read; a snapshot needs no passphrase."""
+
+    environment: str
+    file: Path
+    with_volumes: bool = True
+    passphrase: str = field(default="", repr=False)
+
+
+class TransferApi(Protocol):
+    """Writes environments to new files, and reads such files; a returned text is a message for the user."""
+
+    async def export(self, environment: str, file: Path, passphrase: Passphrase) -> str:
+        """Write an environment with its keys."""
+        ...
+
+    async def backup(
+        self, target: str, file: Path, passphrase: Passphrase, report: Report, *, with_volumes: bool = False
+    ) -> str:
+        """Write "ENVIRONMENT[/COMPONENT]" with its keys and new snapshots."""
+        ...
+
+    async def import_(self, file: Path, passphrase: Passphrase, report: Report) -> str:
+        """Import the environment of a file, and mark its machines as owned by this home."""
+        ...
+
+    async def backups(self, paths: Sequence[Path], passphrase: Passphrase | None = None) -> Sequence[BackupFile]:
+        """These files and the backups in these directories, newest first; with a passphrase, each is verified."""
+        ...
+
+
+class RestoresApi(Protocol):
+    """Takes clusters back to snapshots.
+
+    `accepted` are the names of losses, which only a protected environment needs: the commands ask their own question.
+    """
+
+    async def restore_point(self, file: Path, passphrase: Passphrase, *, with_volumes: bool = True) -> RestorePoint:
+        """Check that a file can be restored from.
+
+        Raises:
+            Refusal: it is damaged or has no snapshot, or the passphrase is wrong.
+        """
+        ...
+
+    async def describe_restore(
+        self, point: RestorePoint, accepted: Collection[str] = (), *, roll_back: bool = False
+    ) -> Sequence[str]:
+        """What `restore` would do, in sentences; raises its `Refusal` as far as that can be known."""
+        ...
+
+    async def restore(
+        self, point: RestorePoint, printer: Printer, accepted: Collection[str] = (), *, roll_back: bool = False
+    ) -> Outcome:
+        """Restore the clusters, or recreate the environment of a backup; drafts stay as they are."""
+        ...
+
+    async def describe_recovery(self, environment: str, cluster: str, accepted: Collection[str] = ()) -> Sequence[str]:
+        """What `recover` would do, in sentences; raises its `Refusal`."""
+        ...
+
+    async def recover(
+        self, environment: str, cluster: str, printer: Printer, accepted: Collection[str] = ()
+    ) -> Outcome:
+        """Restart an etcd that has lost its quorum from its remaining members."""
+        ...

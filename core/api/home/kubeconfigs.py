@@ -1,0 +1,23 @@
+"""The interface for administrators' kubeconfigs, which contain a private key."""
+
+from __future__ import annotations
+
+from contextlib import AbstractAsyncContextManager
+from pathlib import Path
+from typing import Protocol
+
+
+class KubeconfigsApi(Protocol):
+    """Gives other programs access to the clusters of environments.
+
+    Raises (every method):
+        NotFound: there is no such cluster. Refusal: it is not deployed, or Gondolier did not create it.
+    """
+
+    async def text(self, environment: str, cluster: str) -> str:
+        """A kubeconfig for users who reach the control planes directly."""
+        ...
+
+    def file(self, environment: str, cluster: str) -> AbstractAsyncContextManager[Path]:
+        """A kubeconfig for programs of this computer, valid inside the block; it works through a jump host, too."""
+        ...

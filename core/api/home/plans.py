@@ -1,0 +1,29 @@
+"""The interface for the plans that commands print."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import dataclass
+from typing import Protocol
+
+from core.api.home.runs import PlanStep
+
+
+@dataclass(frozen=True, slots=True)
+class Plan:
+    """The steps that would change something, or that could not be probed."""
+
+    steps: tuple[PlanStep, ...]
+    simulated: bool
+
+
+class PlansApi(Protocol):
+    """Probes environments without changing anything."""
+
+    async def deployment(self, environment: str, take_over: Collection[str] = ()) -> Plan:
+        """The plan of a deployment that takes over the machines with these names."""
+        ...
+
+    async def action(self, environment: str, place: str, name: str) -> Plan:
+        """The plan of an action on "COMPONENT" or "COMPONENT/PART"."""
+        ...

@@ -1,0 +1,60 @@
+"""Administrators' kubeconfigs for other programs."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from pathlib import Path
+
+import yaml
+
+from core.backend.records import Records
+from core.cluster.context import ClusterContext
+from core.cluster.daemons.api_server import declared_api_url
+from core.environment.checks.deployed import requiring_deployment
+from core.environment.context import EnvironmentContext
+from core.kube.client.session import private_kubeconfig
+from core.support.errors import NotFound, Refusal
+
+
+class Kubeconfigs:
+    """Implements `KubeconfigsApi`."""
+
+    def __init__(self, records: Records) -> None:
+        self._records = records
+
+    async def text(self, environment: str, cluster: str) -> str:
+        declared = self._records.deployed(environment)
+        async with self._records.context(declared) as context:
+            context.machines = await context.cloud.machines()
+            await context.observe()
+            found = own_cluster(context, cluster)
+            with requiring_deployment(cluster):
+                address = declared_api_url(found.blueprint.cluster) or await context.api_address(cluster)
+                return found.blueprint.kubeconfig("admin", address, user="gondolier-admin").decode()
+
+    @asynccontextmanager
+    async def file(self, environment: str, cluster: str) -> AsyncIterator[Path]:
+        async with self._records.context(self._records.deployed(environment)) as context:
+            context.load_components()
+            found = own_cluster(context, cluster)
+            with requiring_deployment(cluster):
+                url = await (await context.api(cluster)()).url()
+                text = found.blueprint.kubeconfig("admin", url, user="gondolier-admin")
+            with private_kubeconfig(yaml.safe_load(text)) as path:
+                yield path
+
+
+def own_cluster(context: EnvironmentContext, name: str) -> ClusterContext:
+    """A cluster that the environment created.
+
+    Raises:
+        Refusal: the environment uses a cluster that exists already.
+        NotFound: there is none of that name.
+    """
+    if context.existing is not None:
+        what = f"its cluster is that of context {context.existing.provider.context} in your own kubeconfig"
+        raise Refusal(what, where=context.name)
+    if name not in context.clusters:
+        raise NotFound(f"there is no cluster {name} in environment {context.name}")
+    return context.clusters[name]

@@ -1,0 +1,35 @@
+"""The plans that commands print."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from core.api.home.plans import Plan
+from core.backend.records import Records
+from core.backend.runs.actions import action_context
+from core.backend.runs.plan_steps import plan_steps
+from core.engine.plan import plan
+from core.environment.plan.graph import planned_steps
+from core.environment.runs import LIVE, live_graph
+
+
+class Plans:
+    """Implements `PlansApi`."""
+
+    def __init__(self, records: Records) -> None:
+        self._records = records
+
+    async def deployment(self, environment: str, take_over: Collection[str] = ()) -> Plan:
+        desired, _, _ = self._records.document_to_deploy(environment)
+        async with self._records.context(desired, take_over=take_over) as context:
+            return Plan(plan_steps(await planned_steps(context), {}), context.cloud.simulated)
+
+    async def action(self, environment: str, place: str, name: str) -> Plan:
+        self._records.check_action(environment, place, name)
+        async with action_context(self._records, environment, place, name) as context:
+            if name in LIVE:
+                host, application = self._records.application_host(context.declared, place)
+                planned = await plan(live_graph(context, host.name, application, name))
+            else:
+                planned = await planned_steps(context)
+            return Plan(plan_steps(planned, {}), context.cloud.simulated)

@@ -1,0 +1,152 @@
+"""The commands that change an environment, from `apply` to `destroy`."""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+from core.actions import COMPONENT_ACTIONS
+from core.api.home.losses import Consent
+from core.api.home.plans import Plan
+from core.api.home.printer import Printer
+from core.cli.consent import accept_loss_option, need_consent_option
+from core.cli.environments.drafts import print_draft_notes
+from core.cli.environments.plan_lines import plan_json, plan_lines
+from core.cli.environments.take_over import deploy_asking, take_over_option
+from core.cli.output import printer, say
+from core.cli.prompts import at_terminal
+from core.cli.running import (
+    FAILED,
+    WRONG_DOCUMENT,
+    json_option,
+    print_json,
+    require_name,
+    run,
+    run_foreground,
+    split_target,
+    stop,
+)
+
+if TYPE_CHECKING:
+    from core.api.backend import BackendApi
+    from core.api.home.foreground import Outcome
+
+
+@click.command()
+@click.argument("file", type=click.Path(exists=True, dir_okay=False, allow_dash=True, path_type=Path))
+def apply(file: Path) -> None:
+    """Check the document FILE ("-" for standard input) and save it as the draft of its environment."""
+    text = _read_document(file)
+
+    async def work(backend: BackendApi) -> str:
+        return await backend.documents.apply(text, str(file))
+
+    say(run(work))
+
+
+def _read_document(file: Path) -> str:
+    from core.api.local.documents import document_text
+    from core.model.parsing.encoding import EncodingError
+    from core.support.errors import Refusal
+
+    try:
+        if str(file) == "-":
+            return document_text(sys.stdin.buffer)
+        with file.open("rb") as opened:
+            return document_text(opened)
+    except (EncodingError, Refusal) as error:
+        stop(WRONG_DOCUMENT, f"{file}: {error}")
+    except OSError as error:
+        stop(FAILED, f"failed: {file}: {error.strerror}")
+
+
+@click.command()
+@click.argument("environment")
+@take_over_option
+@json_option
+def plan(environment: str, take_over: tuple[str, ...], as_json: bool) -> None:
+    """Show the steps that a deployment would take, with their diffs; change nothing."""
+
+    async def work(backend: BackendApi) -> Plan:
+        await print_draft_notes(backend, environment)
+        return await backend.plans.deployment(environment, take_over)
+
+    _print_plan(run(work), as_json=as_json)
+
+
+def _print_plan(plan: Plan, *, as_json: bool) -> None:
+    if as_json:
+        print_json(plan_json(plan))
+        return
+    for line in plan_lines(plan) or ["no changes: everything matches the document"]:
+        say(line)
+
+
+@click.command()
+@click.argument("environment")
+@take_over_option
+@accept_loss_option
+@need_consent_option
+@json_option
+def deploy(
+    environment: str, take_over: tuple[str, ...], accepted: tuple[str, ...], need_consent: bool, as_json: bool
+) -> None:
+    """Deploy ENVIRONMENT as its document says; exits with 0 only when every condition holds."""
+
+    async def work(backend: BackendApi, out: Printer) -> Outcome:
+        await print_draft_notes(backend, environment)
+        return await deploy_asking(backend, environment, take_over, out, Consent(frozenset(accepted), need_consent))
+
+    run_foreground(work, printer(as_json=as_json))
+
+
+@click.command()
+@click.argument("target", metavar="ENVIRONMENT/COMPONENT[/PART]")
+@click.argument("name", metavar="ACTION", type=click.Choice(COMPONENT_ACTIONS))
+@click.option("--plan", "only_plan", is_flag=True, help="Show the steps and the losses; change nothing.")
+@accept_loss_option
+@need_consent_option
+@json_option
+def action(
+    target: str, name: str, *, only_plan: bool, accepted: tuple[str, ...], need_consent: bool, as_json: bool
+) -> None:
+    """Run ACTION on a component, for example `action lab/alpha scale-workers-up`.
+
+    PART is an application of a Docker host, or a pool or machine of a cluster: `action lab/alpha/kube-3 remove-node`.
+    """
+    environment, component = split_target(target)
+    if only_plan:
+        _print_plan(run(lambda backend: backend.plans.action(environment, component, name)), as_json=as_json)
+        return
+    consent, lines = Consent(frozenset(accepted), need_consent), printer(as_json=as_json)
+    run_foreground(lambda backend, out: backend.foreground.act(environment, component, name, out, consent), lines)
+
+
+@click.command()
+@click.argument("environment")
+@click.option("--yes", is_flag=True, help="Do not ask for the name.")
+@json_option
+def destroy(environment: str, yes: bool, as_json: bool) -> None:
+    """Remove ENVIRONMENT with all its machines."""
+    if not yes:
+        _require_name(environment, "destroy")
+    run_foreground(lambda backend, out: backend.foreground.destroy(environment, out), printer(as_json=as_json))
+
+
+def _require_name(environment: str, action: str) -> None:
+    losses = run(lambda backend: backend.runs.removal(environment, action))
+    question = f"Type the environment's name to {action} it ({environment})"
+    require_name(environment, question, losses, "nothing was removed")
+
+
+@click.command()
+@click.argument("environment")
+@click.option("--yes", is_flag=True, help="Do not ask for the name on a terminal.")
+def abandon(environment: str, yes: bool) -> None:
+    """Forget ENVIRONMENT: move its record and keys to the trash, and leave its machines running."""
+    if at_terminal() and not yes:
+        _require_name(environment, "abandon")
+    say(run(lambda backend: backend.runs.abandon(environment)))

@@ -1,0 +1,40 @@
+"""Opens the backend: the one place where a front end gets an implementation of `core.api`.
+
+The backend is imported on demand, so that neither `--help` nor the first paint waits for it.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import os
+from contextlib import AbstractAsyncContextManager
+from typing import TYPE_CHECKING
+
+from core.support.user import CALLER_VARIABLE
+
+if TYPE_CHECKING:
+    from core.api.backend import BackendApi, ConsoleApi
+    from core.api.home.prompts import Prompts
+
+
+def open_for_command(prompts: Prompts | None) -> AbstractAsyncContextManager[BackendApi]:
+    """The backend for one command; a background run acts for the caller who started it."""
+    from core.backend import Backend
+
+    return Backend.open(os.environ.get(CALLER_VARIABLE), prompts)
+
+
+async def open_for_console() -> ConsoleApi:
+    """The backend for a console, which closes it; it is imported and opened in a thread."""
+    from core.kube.client.lazy_imports import load_aiohttp
+
+    # Load in parallel: reading certificates releases the GIL.
+    asyncio.get_running_loop().run_in_executor(None, load_aiohttp)
+    return await asyncio.to_thread(_console_backend)
+
+
+def _console_backend() -> ConsoleApi:
+    from core.backend import Backend
+    from core.backend.worker import Worker
+
+    return Backend(worker=Worker())
