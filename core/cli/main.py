@@ -52,9 +52,9 @@ _SECTIONS = {
 
 _TABLES = """\b
 The console also opens on a table of any cluster in your kubeconfig:
-  gondolier pods                             of the current context
-  gondolier @prod/payments deployments       of another context and a namespace
-  gondolier --context prod -n payments       with the options of kubectl, also --kubeconfig and -A
+  gondolier pods                        of the current context
+  gondolier @prod/payments deployments  of another context and a namespace
+  gondolier --context prod -n payments  as in kubectl; also --kubeconfig, -A
 """
 
 

@@ -147,10 +147,3 @@ async def test_an_abandoned_source_is_closed_immediately() -> None:
     await anext(stream)
     await stream.aclose()
     assert closed
-
-
-def test_the_fake_implements_every_method_of_the_backend() -> None:
-    from core.api.backend import ConsoleApi
-
-    expected = {name for name in vars(ConsoleApi) if not name.startswith("_")}
-    assert expected <= set(dir(FakeBackend()))

@@ -51,7 +51,7 @@ async def test_a_removed_cluster_comes_back_and_is_not_mixed_up_with_a_new_one(l
     await deploy(lab, CUT)
     (entry,) = await lab.backend.trash.entries()
     assert (entry.cluster, entry.reason, len(entry.snapshots)) == ("alpha", "removed", 2)
-    assert any(f"gondolier trash restore {entry['id']}" in text for text in lab.report.texts)
+    assert any(f"gondolier trash restore {entry.id}" in text for text in lab.report.texts)
 
     await deploy(lab, DOCUMENT)
     assert (await secrets(lab), files_below(lab.home / "snapshots")) == (set(), {})

@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from contextlib import aclosing
 from dataclasses import replace
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any
 
 from core.actions import LIVE_ACTIONS, Action, subjects_of
@@ -19,7 +20,6 @@ from core.api.live.clusters import Arguments
 from core.api.live.releases import RELEASE
 from core.api.objects import Kind, Target
 from core.api.operations import EditConflict, Finished
-from core.backend.journal import Journal
 from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
 from core.kube.objects.discovery import serves
@@ -133,9 +133,9 @@ async def _open(live: Live, action: Action, target: Target) -> None:
             answer = await live.replace(target, base, base.replace("\nmetadata:\n", "\nmetadata:\n  generateName: a\n"))
             assert not isinstance(answer, EditConflict)
         case "debug" | "debug-node":
-            pods = DebugPods(Path(live._store.home))
-            debugging = Debugging(live._connections, Journal(live._store), pods, live.check_allowed)
-            async with aclosing(debugging.start(target)) as steps:
-                await anext(steps)
+            with TemporaryDirectory() as home:
+                debugging = Debugging(live._connections, live._journal, DebugPods(Path(home)), live.check_allowed)
+                async with aclosing(debugging.start(target)) as steps:
+                    await anext(steps)
         case _:
             raise AssertionError(f"this test does not know how to ask for {action.id}")

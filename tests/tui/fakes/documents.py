@@ -36,6 +36,8 @@ class FakeDocuments:
 
     async def choices(self, cloud: str, region: str | None = None, project: str | None = None) -> CloudChoices:
         self._call("choices", cloud)
+        if cloud not in self.clouds:
+            raise Refusal(f"there is no cloud {cloud}")
         return await asyncio.shield(self.clouds[cloud])
 
     async def state(self, environment: str) -> DocumentState:

@@ -6,17 +6,16 @@ from typing import Any
 
 from core.api.live.changes import Change
 from core.api.objects import ClusterRef
+from core.api.operations import JournalEntry
 from core.operations.changes.records import journal_changes, packed, unpacked
-from core.store.operations import OperationRecord
 
 REF = ClusterRef("lab", "alpha")
 
 
-def record(action: str, subject: str, **more: Any) -> OperationRecord:
+def record(action: str, subject: str, **more: Any) -> JournalEntry:
     plain: dict[str, Any] = {"ended": 2.0, "result": "succeeded", "text": "done", "error": "", "command": ""}
-    place: dict[str, Any] = {"environment": "lab", "cluster": "alpha", "host": "", "pid": 0, "process": 0.0}
-    place["simulated"] = False
-    return OperationRecord(id=1, started=1.0, user="ada", action=action, subject=subject, **(plain | place | more))
+    place: dict[str, Any] = {"environment": "lab", "cluster": "alpha"}
+    return JournalEntry(id=1, started=1.0, user="ada", action=action, subject=subject, **(plain | place | more))
 
 
 def test_changes_are_kept_without_secrets_and_unreadable_ones_left_out() -> None:
