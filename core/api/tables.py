@@ -56,8 +56,8 @@ class LiveRow:
 
     @property
     def labels(self) -> dict[str, str]:
-        found: dict[str, str] = self.row.metadata.labels
-        return found
+        labels: dict[str, str] = self.row.metadata.labels
+        return labels
 
     @property
     def target(self) -> Target:

@@ -15,7 +15,7 @@ from core.backend.guards import Guards
 from core.backend.own_contexts import equivalent_clusters
 from core.backend.worker import Worker
 from core.kube.client.contexts import ContextFiles
-from core.operations.changes.table_recorder import TableWitness
+from core.operations.changes.table_recorder import TableRecorder
 from core.operations.connections import ClusterConnections, Connections
 from core.operations.contexts import ContextConnections, UserContexts
 from core.operations.tables import LiveTables
@@ -81,8 +81,8 @@ class Backend:
         self.guards = self._hosted(Guards(self.store, files))
         self.connections = connections or Connections(self._open_stored, contexts)
         self.contexts = UserContexts(contexts, partial(equivalent_clusters, self.store.home))
-        self._witness = TableWitness(self.store.home)
-        self.tables = LiveTables(self.connections, self._witness.note)
+        self._recorder = TableRecorder(self.store.home)
+        self.tables = LiveTables(self.connections, self._recorder.note)
 
     @classmethod
     @asynccontextmanager
@@ -106,7 +106,7 @@ class Backend:
     async def close(self) -> None:
         """End the port-forwards, save what tables saw, close every connection, and stop the worker."""
         try:
-            await self._witness.close()
+            await self._recorder.close()
             if "changes" in vars(self):
                 await self.changes.close()
             await (self.live if "live" in vars(self) else self.connections).close()

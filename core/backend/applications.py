@@ -31,16 +31,16 @@ class Applications:
         `place` is "COMPONENT" or "COMPONENT/APPLICATION".
         """
         declared = self._records.deployed(environment)
-        found, application = self._records.application_host(declared, place)
+        component, application = self._records.application_host(declared, place)
         async with self._records.context(declared) as context:
-            if isinstance(found, KubernetesPod):
+            if isinstance(component, KubernetesPod):
                 await context.observe()
-                with requiring_deployment(found.cluster):
-                    api = await context.api(found.cluster)()
-                told = pod_log(api, context.tenant, found.name, application, follow)
+                with requiring_deployment(component.cluster):
+                    api = await context.api(component.cluster)()
+                log = pod_log(api, context.tenant, component.name, application, follow)
             else:
-                told = log_of_host(context, found.name, application, follow)
-            async with aclosing(told) as batches, aclosing(lines_of(batches)) as lines:
+                log = log_of_host(context, component.name, application, follow)
+            async with aclosing(log) as batches, aclosing(lines_of(batches)) as lines:
                 async for line in lines:
                     yield line
 
@@ -50,17 +50,17 @@ class Applications:
         begin = None if since is None else int((time.time() - since) * 1e9)
         records = LogRecords(ClusterRef(environment, host))
         async with self._records.context(self._records.deployed(environment)) as context:
-            told = log_of_host(context, host, application, True, since=begin, tail=tail)
-            async with aclosing(told) as batches:
+            log = log_of_host(context, host, application, True, since=begin, tail=tail)
+            async with aclosing(log) as batches:
                 async for batch in batches:
                     yield sort_records([[records.of(item) for item in batch]])
 
     async def usage(self, environment: str, place: str) -> list[UsageStatus]:
         """The resource usage of a Docker host's containers; `place` is as for `logs`."""
         declared = self._records.deployed(environment)
-        found, application = self._records.application_host(declared, place)
-        if isinstance(found, KubernetesPod):
+        component, application = self._records.application_host(declared, place)
+        if isinstance(component, KubernetesPod):
             fix = "the console shows it for pods, if the cluster serves metrics"
-            raise Refusal("resource usage is available for Docker hosts only", where=found.name, fix=fix)
+            raise Refusal("resource usage is available for Docker hosts only", where=component.name, fix=fix)
         async with self._records.context(declared) as context:
-            return await usage_of_host(context, found.name, application)
+            return await usage_of_host(context, component.name, application)

@@ -54,15 +54,15 @@ class Guards:
         rails = read_guardrails()
         if not rails.rules:
             return rails
-        own = {place: (ref.environment, str(ref)) for place, ref in self._own_clusters().items()}
-        return replace(rails, aliases={**own, **dict(self._used_contexts())})
+        aliases = {place: (ref.environment, str(ref)) for place, ref in self._own_clusters().items()}
+        return replace(rails, aliases={**aliases, **dict(self._used_contexts())})
 
     async def read_only(self) -> frozenset[str]:
         environments = [record.name for record in self._store.environments.list()]
         return await self.read_only_among([*environments, *(f"{CONTEXT}{name}" for name in self._contexts())])
 
     async def read_only_among(self, places: Iterable[str]) -> frozenset[str]:
-        patterns, own, contexts = _patterns(), self._own_clusters(), self._contexts()
+        patterns, own_clusters, contexts = _patterns(), self._own_clusters(), self._contexts()
 
         def is_locked(place: str) -> bool:
             if not place.startswith(CONTEXT):
@@ -70,7 +70,7 @@ class Guards:
             if self._overrides and (key := _key(place, contexts)) in self._overrides:
                 return self._overrides[key]
             named = is_read_only(place.removeprefix(CONTEXT), patterns)
-            return named or (place in own and is_locked(own[place].environment))
+            return named or (place in own_clusters and is_locked(own_clusters[place].environment))
 
         return frozenset(filter(is_locked, places))
 
@@ -106,8 +106,8 @@ class Guards:
         return self._files.read().by_name if self._files is not None else {}
 
     def _own_clusters(self) -> Mapping[str, ClusterRef]:
-        own = own_clusters(self._store.home, self._contexts().values())
-        return {f"{CONTEXT}{name}": ref for name, ref in own.items()}
+        clusters = own_clusters(self._store.home, self._contexts().values())
+        return {f"{CONTEXT}{name}": ref for name, ref in clusters.items()}
 
 
 def _context_of(record: EnvironmentRecord) -> str:

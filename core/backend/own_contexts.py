@@ -17,10 +17,17 @@ _CERTIFICATE_LOGIN = frozenset({"client-certificate", "client-certificate-data",
 def own_clusters(home: Path, contexts: Iterable[KubeContext]) -> Mapping[str, ClusterRef]:
     """The clusters of environments by the names of the contexts that trust their authorities, former ones included."""
     files = (home / "keys").glob("*/clusters/*/*ca.crt")
-    known = {pem: ClusterRef(path.parts[-4], path.parts[-2]) for path in files for pem in _split(path.read_bytes())}
-    if not known:
+    by_authority = {
+        pem: ClusterRef(path.parts[-4], path.parts[-2]) for path in files for pem in _split(path.read_bytes())
+    }
+    if not by_authority:
         return {}
-    return {context.name: known[pem] for context in contexts for pem in _split(context.authority) if pem in known}
+    return {
+        context.name: by_authority[pem]
+        for context in contexts
+        for pem in _split(context.authority)
+        if pem in by_authority
+    }
 
 
 def equivalent_clusters(home: Path, contexts: Iterable[KubeContext]) -> Mapping[str, ClusterRef]:
@@ -35,10 +42,10 @@ def _is_same_login(home: Path, context: KubeContext, cluster: ClusterRef) -> boo
     if context.namespace or not context.user.keys() <= _CERTIFICATE_LOGIN:
         return False
     directory = keys_directory(home, cluster.environment) / "clusters" / cluster.cluster
-    own = [path.read_bytes() for name in _ADMINISTRATORS if (path := directory / name).exists()]
+    admin_certificates = [path.read_bytes() for name in _ADMINISTRATORS if (path := directory / name).exists()]
     certificate = embedded_or_file(context.user, "client-certificate")
     # A renewed certificate is the same user; comparing the bytes first spares most starts the import below.
-    return certificate in own or _subject(certificate) in set(map(_subject, own)) - {""}
+    return certificate in admin_certificates or _subject(certificate) in set(map(_subject, admin_certificates)) - {""}
 
 
 def _subject(certificate: bytes) -> str:

@@ -28,8 +28,8 @@ async def pod_log(
                 yield batch
         return
     rows = await cluster.list(paths.pods(tenant.namespace), PodRow, labels=labels)
-    found = [source for row in rows for source in sources(row, application)]
-    async with aclosing(history(cluster, found)) as items:
+    containers = [source for row in rows for source in sources(row, application)]
+    async with aclosing(history(cluster, containers)) as items:
         async for item in items:
             yield (item,)
 

@@ -81,47 +81,50 @@ class Records:
             NotFound: there is none.
         """
         component, _, application = place.partition("/")
-        found = application_hosts(declared).get(component)
-        if found is None:
+        host = application_hosts(declared).get(component)
+        if host is None:
             raise NotFound(f"there is no pod or Docker host {component} in environment {declared.name}")
-        if application and application not in (one.name for one in found.applications):
+        if application and application not in (candidate.name for candidate in host.applications):
             raise NotFound(f"there is no application {application} in {component}")
-        return found, application
+        return host, application
 
     def check_action(self, environment: str, place: str, name: str) -> None:
         """Raises `Refusal` where an action is not possible there, with the reason."""
         declared = self.deployed(environment)
         status = declared_status(self.record(environment), declared)
         component, _, part = place.partition("/")
-        found = next((one for one in status.components if one.name == component), None)
-        if found is None:
+        selected = next((candidate for candidate in status.components if candidate.name == component), None)
+        if selected is None:
             raise NotFound(f"there is no component {component} in environment {environment}")
-        wanted = action(name)
-        if found.kind not in wanted.kinds:
-            raise Refusal(f"{name} is not an action of a {found.kind}", where=component)
+        requested = action(name)
+        if selected.kind not in requested.kinds:
+            raise Refusal(f"{name} is not an action of a {selected.kind}", where=component)
         if part:
-            self._require_part(declared, place, wanted)
-        elif "machine" in wanted.subjects:
+            self._require_part(declared, place, requested)
+        elif "machine" in requested.subjects:
             fix = f"`gondolier action {environment}/{component}/NAME {name}`"
             raise Refusal(f"{name} is an action of a single machine", where=place, fix=fix)
-        if reason := wanted.guard(Selection(status, found, part=part)):
+        if reason := requested.guard(Selection(status, selected, part=part)):
             raise Refusal(reason, where=component)
 
-    def _require_part(self, declared: Environment, place: str, wanted: Action) -> None:
+    def _require_part(self, declared: Environment, place: str, requested: Action) -> None:
         """Check that the action is one of this application, pool or machine, and that it exists."""
         component, _, part = place.partition("/")
-        cluster = next((one for one in declared.clusters() if one.name == component), None)
+        cluster = next((candidate for candidate in declared.clusters() if candidate.name == component), None)
         if cluster is None:
             self.application_host(declared, place)
-            if "container" not in wanted.subjects:
-                raise Refusal(f"{wanted.id} is not an action of a single application", where=place)
+            if "container" not in requested.subjects:
+                raise Refusal(f"{requested.id} is not an action of a single application", where=place)
             return
-        known = {"pool": [pool.name for pool in cluster.pools], "machine": [one.name for one in machines(cluster)]}
-        sort = next((subject for subject in wanted.subjects if subject in known), None)
-        if sort is None:
-            raise Refusal(f"{wanted.id} is an action of the whole cluster", where=place)
-        if part not in known[sort]:
-            raise NotFound(f"there is no {sort} {part} in cluster {component}")
+        part_names = {
+            "pool": [pool.name for pool in cluster.pools],
+            "machine": [candidate.name for candidate in machines(cluster)],
+        }
+        part_kind = next((subject for subject in requested.subjects if subject in part_names), None)
+        if part_kind is None:
+            raise Refusal(f"{requested.id} is an action of the whole cluster", where=place)
+        if part not in part_names[part_kind]:
+            raise NotFound(f"there is no {part_kind} {part} in cluster {component}")
 
     @asynccontextmanager
     async def context(

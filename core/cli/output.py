@@ -63,13 +63,13 @@ class JsonPrinter:
     """
 
     def line(self, component: str, machine: str, level: str, text: str) -> None:
-        said = {"component": component, "machine": machine, "level": level, "text": text}
-        record = {"time": time.time(), **said}
+        fields = {"component": component, "machine": machine, "level": level, "text": text}
+        record = {"time": time.time(), **fields}
         say(json.dumps(record))
 
     def end(self, state: str, message: str, *, simulated: bool = False) -> None:
-        said = {"state": state, "message": message, "simulated": simulated}
-        say(json.dumps({"time": time.time(), **said}))
+        fields = {"state": state, "message": message, "simulated": simulated}
+        say(json.dumps({"time": time.time(), **fields}))
 
 
 class TerminalPrinter(PlainPrinter):
@@ -100,10 +100,10 @@ class TerminalPrinter(PlainPrinter):
     def _draw(self) -> None:
         size = shutil.get_terminal_size()
         # Lines that wrap or scroll away cannot be erased.
-        shown = list(self._doing.items())[: max(0, size.lines - 2)]
-        for component, text in shown:
+        visible = list(self._doing.items())[: max(0, size.lines - 2)]
+        for component, text in visible:
             say(clean_line(f"  ◐ {component:<14} {text}")[: size.columns - 1])
-        self._drawn = len(shown)
+        self._drawn = len(visible)
 
 
 def printer(*, as_json: bool) -> Printer:

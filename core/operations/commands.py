@@ -13,11 +13,11 @@ CommandBuilder = Callable[[Target, Arguments], Sequence[str]]
 
 def command_line(action: str, targets: Sequence[Target], arguments: Arguments | None = None) -> str:
     """The command lines for all targets, joined by `&&`; empty if no command is equivalent."""
-    words = COMMANDS.get(action)
-    if words is None:
+    build = COMMANDS.get(action)
+    if build is None:
         return ""
-    found = [_kubectl(target, words(target, arguments or {})) for target in targets]
-    return " && ".join(dict.fromkeys(found))
+    lines = [_kubectl(target, build(target, arguments or {})) for target in targets]
+    return " && ".join(dict.fromkeys(lines))
 
 
 def _kubectl(target: Target, words: Sequence[str]) -> str:
@@ -49,13 +49,13 @@ def _value_or(arguments: Arguments, name: str, placeholder: str) -> str:
 def _flags(arguments: Arguments, *flags: str) -> list[str]:
     """The kubectl flags for the arguments that have a value: "grace" becomes --grace-period=30."""
     names = {"grace": "--grace-period", "timeout": "--timeout", "propagation": "--cascade"}
-    found = []
+    options = []
     for flag in flags:
         value = arguments.get(flag)
         if value not in (None, "", False):
             unit = "s" if flag == "timeout" else ""
-            found.append(f"{names[flag]}={str(value).lower()}{unit}")
-    return found
+            options.append(f"{names[flag]}={str(value).lower()}{unit}")
+    return options
 
 
 def _delete(target: Target, arguments: Arguments) -> list[str]:
@@ -130,12 +130,12 @@ def _hold(target: Target, arguments: Arguments) -> list[str]:
 
 
 def _suspend(target: Target, arguments: Arguments) -> list[str]:
-    spec, wanted = getattr(target.row, "spec", None), arguments.get("suspended")
+    spec, requested = getattr(target.row, "spec", None), arguments.get("suspended")
     if target.kind.kind == "Application":
         automated = getattr(getattr(spec, "sync_policy", None), "automated", None)
-        enabled = getattr(automated, "enabled", None) is False if wanted is None else not wanted
+        enabled = getattr(automated, "enabled", None) is False if requested is None else not requested
         return _patch(target, f'{{"spec":{{"syncPolicy":{{"automated":{{"enabled":{str(enabled).lower()}}}}}}}}}')
-    suspended = not getattr(spec, "suspend", False) if wanted is None else bool(wanted)
+    suspended = not getattr(spec, "suspend", False) if requested is None else bool(requested)
     return _patch(target, f'{{"spec":{{"suspend":{str(suspended).lower()}}}}}')
 
 

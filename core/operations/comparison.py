@@ -43,15 +43,15 @@ class Comparison:
     async def objects(self, left: Target, right: Target, *, status: bool = False) -> ObjectComparison:
         clients = await asyncio.gather(*(client_of(self._connections, target) for target in (left, right)))
         targets = (left, replace(right, kind=await _same_version(left.kind, right.kind, clients[1])))
-        found = await asyncio.gather(
+        manifests = await asyncio.gather(
             *(read_object(client.cluster, target) for client, target in zip(clients, targets, strict=True))
         )
-        sides = await asyncio.to_thread(Sides.of, *found, status=status)
+        sides = await asyncio.to_thread(Sides.of, *manifests, status=status)
         return await asyncio.to_thread(sides.described, *_titles(left, right))
 
     async def applied(self, target: Target) -> ObjectComparison:
-        found = await read_object((await client_of(self._connections, target)).cluster, target)
-        before, now, manager = last_applied(found, target)
+        manifest = await read_object((await client_of(self._connections, target)).cluster, target)
+        before, now, manager = last_applied(manifest, target)
         return Sides.of(before, now).described(f"applied by {manager}", f"now in {target.cluster}")
 
     async def namespaces(self, left: NamespaceRef, right: NamespaceRef) -> AsyncGenerator[NamespaceProgress, None]:
@@ -62,12 +62,12 @@ class Comparison:
             asyncio.create_task(_compare_kind(*sides, served[0].get(kind.id), served[1].get(kind.id))) for kind in kinds
         ]
         try:
-            for done, task in enumerate(asyncio.as_completed(tasks), 1):
+            for compared, task in enumerate(asyncio.as_completed(tasks), 1):
                 pairs, unread = await task
-                yield NamespaceProgress(tuple(pairs), done, len(tasks), tuple(unread))
+                yield NamespaceProgress(tuple(pairs), compared, len(tasks), tuple(unread))
         finally:
-            for one in tasks:
-                one.cancel()
+            for pending in tasks:
+                pending.cancel()
             await asyncio.gather(*tasks, return_exceptions=True)
 
     async def _open(self, place: NamespaceRef) -> _Side:
@@ -77,7 +77,7 @@ class Comparison:
 
 
 def _titles(left: Target, right: Target) -> tuple[str, str]:
-    """The words in which the two objects differ: their clusters, else their names."""
+    """Titles that tell the two objects apart: their clusters, else their names."""
     if (left.namespace, left.name) == (right.namespace, right.name):
         return str(left.cluster), str(right.cluster)
     first, second = (
@@ -93,11 +93,11 @@ async def _compared_kinds(client: ClusterClient) -> Mapping[str, Kind]:
     return {kind.id: kind for kind in await client.kinds.all() if kind.namespaced and not is_record(kind)}
 
 
-async def _same_version(wanted: Kind, kind: Kind, client: ClusterClient) -> Kind:
+async def _same_version(preferred: Kind, kind: Kind, client: ClusterClient) -> Kind:
     """The kind in the version of another cluster, if this one serves it, too."""
-    if wanted.version == kind.version or not await serves(client.cluster, kind.resource, wanted.version):
+    if preferred.version == kind.version or not await serves(client.cluster, kind.resource, preferred.version):
         return kind
-    return replace(kind, version=wanted.version)
+    return replace(kind, version=preferred.version)
 
 
 async def _compare_kind(
@@ -107,17 +107,19 @@ async def _compare_kind(
     if left_kind is not None and right_kind is not None:
         right_kind = await _same_version(left_kind, right_kind, right.client)
     sides = ((left, left_kind), (right, right_kind))
-    found = await asyncio.gather(*(_names(side, kind) for side, kind in sides))
-    unread = [answer for answer in found if isinstance(answer, Unread)]
+    answers = await asyncio.gather(*(_names(side, kind) for side, kind in sides))
+    unread = [answer for answer in answers if isinstance(answer, Unread)]
     if unread:
         return [], unread
-    mine, theirs = (answer for answer in found if not isinstance(answer, Unread))
-    pairs = [ObjectPair(left.target(left_kind, name), None) for name in sorted(mine - theirs) if left_kind]
-    pairs += [ObjectPair(None, right.target(right_kind, name)) for name in sorted(theirs - mine) if right_kind]
-    if left_kind is None or right_kind is None or not mine & theirs:
+    left_names, right_names = (answer for answer in answers if not isinstance(answer, Unread))
+    pairs = [ObjectPair(left.target(left_kind, name), None) for name in sorted(left_names - right_names) if left_kind]
+    pairs += [
+        ObjectPair(None, right.target(right_kind, name)) for name in sorted(right_names - left_names) if right_kind
+    ]
+    if left_kind is None or right_kind is None or not left_names & right_names:
         return pairs, []
     try:
-        return pairs + await _compare_objects(left, right, (left_kind, right_kind), mine & theirs), []
+        return pairs + await _compare_objects(left, right, (left_kind, right_kind), left_names & right_names), []
     except Trouble as trouble:
         return pairs, [Unread(left.place.cluster, left_kind.id, str(trouble))]
 
@@ -136,15 +138,15 @@ async def _compare_objects(
     left: _Side, right: _Side, kinds: tuple[Kind, Kind], names: frozenset[str]
 ) -> list[ObjectPair]:
     """Compare the objects that exist on both sides."""
-    mine, theirs = await asyncio.gather(
+    left_objects, right_objects = await asyncio.gather(
         *(
             read_objects(side.client.cluster, kind, side.place.namespace, names)
             for side, kind in zip((left, right), kinds, strict=True)
         )
     )
     pairs = []
-    for name in sorted(mine.keys() & theirs.keys()):
-        differences = Sides.of(mine[name], theirs[name]).differences
+    for name in sorted(left_objects.keys() & right_objects.keys()):
+        differences = Sides.of(left_objects[name], right_objects[name]).differences
         fields = most_important(differences, _FIELDS)
         pairs.append(ObjectPair(left.target(kinds[0], name), right.target(kinds[1], name), len(differences), fields))
         # One object takes about a millisecond.

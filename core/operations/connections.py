@@ -41,8 +41,8 @@ async def client_of(connections: ClusterConnections, target: Target) -> ClusterC
     """
     client = await connections.client(target.cluster)
     if target.origin not in ("", client.cluster.origin):
-        what = f"the context leads to another server or authority than when {target} was shown"
-        raise Refusal(what, where=str(target.cluster), fix="select the object again")
+        message = f"the context points to another server or authority than when {target} was shown"
+        raise Refusal(message, where=str(target.cluster), fix="select the object again")
     return client
 
 

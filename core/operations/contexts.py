@@ -60,11 +60,11 @@ class ContextConnections:
         others = self._opened.get(context.name, [])
         self._opened[context.name] = [*(other for other in others if other.origin == cluster.origin), cluster]
         for former in (other for other in others if other.origin != cluster.origin):
-            await former.retire(f"the context leads to another server or authority now: {context.server}")
+            await former.retire(f"the context points to another server or authority now: {context.server}")
         return current
 
     async def follow_files(self) -> None:
-        """Replace the clients of the contexts that lead to another server now."""
+        """Replace the clients of the contexts that point to another server now."""
         contexts = self.files.read().by_name
         for name, (_, client) in list(self._clients.items()):
             if name in contexts and not contexts[name].trouble and contexts[name].origin != client.cluster.origin:
@@ -89,8 +89,8 @@ class ContextConnections:
 
     def message(self, name: str) -> str:
         """What the login of a context asks the user to do now, "" if nothing."""
-        known = self._clients.get(name)
-        return known[1].cluster.message if known is not None else ""
+        connected = self._clients.get(name)
+        return connected[1].cluster.message if connected is not None else ""
 
     async def close(self) -> None:
         """Close all connections."""
@@ -99,7 +99,7 @@ class ContextConnections:
 
 
 class UserContexts:
-    """Implements `ContextsApi`; a context with the home's own login stands for its environment."""
+    """Implements `ContextsApi`; a context with the home's own login maps to its environment."""
 
     def __init__(self, connections: ContextConnections, own_clusters: OwnClusters) -> None:
         self._connections = connections

@@ -24,14 +24,14 @@ async def log_groups(connections: ClusterConnections, query: LogQuery) -> list[G
     Raises:
         Refusal: the query selects nothing, or an object without pods.
     """
-    found = [await _group_of_target(connections, target) for target in query.targets]
+    groups = [await _group_of_target(connections, target) for target in query.targets]
     for ref in query.clusters:
         cluster = (await connections.client(ref)).cluster
         namespaces = query.namespaces or (await restricted_namespace(cluster),)
-        found += [Group(ref, cluster, namespace, labels=query.labels, name=query.name) for namespace in namespaces]
-    if not found:
+        groups += [Group(ref, cluster, namespace, labels=query.labels, name=query.name) for namespace in namespaces]
+    if not groups:
         raise Refusal("nothing with logs is selected")
-    return found
+    return groups
 
 
 async def _group_of_target(connections: ClusterConnections, target: Target) -> Group:

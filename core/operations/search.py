@@ -87,8 +87,8 @@ class _RunningSearch:
         form, path = TableRows(), paths.collection(kind.version, kind.resource, namespace or None)
         try:
             async for rows, _ in cluster.pages(path, form):
-                if found := search_rows(self.query.text, rows, form.columns, kind, ref):
-                    self._report(found)
+                if hits := search_rows(self.query.text, rows, form.columns, kind, ref):
+                    self._report(hits)
         except Forbidden as refusal:
             self.answered += 1
             self._report(())
@@ -101,8 +101,8 @@ class _RunningSearch:
             self._report(())
         return None
 
-    def _report(self, found: Sequence[SearchHit], *unread: Unread) -> None:
-        self.results.put_nowait(SearchProgress(tuple(found), self.answered, self.asked, unread))
+    def _report(self, hits: Sequence[SearchHit], *unread: Unread) -> None:
+        self.results.put_nowait(SearchProgress(tuple(hits), self.answered, self.asked, unread))
 
 
 def _is_searched(kind: Kind, namespaces: Sequence[str]) -> bool:

@@ -95,8 +95,8 @@ class Live(LiveTables):
 
     async def owners(self, target: Target) -> Sequence[Target]:
         client = await client_of(self._connections, target)
-        found = [] if target.kind == RELEASE else await owners(client.cluster, target, client.kinds)
-        return found or await managing_objects(client, target)
+        chain = [] if target.kind == RELEASE else await owners(client.cluster, target, client.kinds)
+        return chain or await managing_objects(client, target)
 
     async def used_by(self, target: Target) -> Sequence[Target]:
         return await used_by(await self._cluster(target), target)
@@ -122,11 +122,11 @@ class Live(LiveTables):
     # Streams
 
     async def logs(self, query: LogQuery) -> AsyncGenerator[Sequence[LogRecord], None]:
-        found = await log_groups(self._connections, query)
+        groups = await log_groups(self._connections, query)
         since = None if query.since is None else int((time.time() - query.since) * _NANO)
-        wanted = LogOptions(query.container, since, query.tail)
+        options = LogOptions(query.container, since, query.tail)
         following = query.follow and not query.previous
-        batches = follow_groups(found, wanted) if following else read_groups(found, wanted, previous=query.previous)
+        batches = follow_groups(groups, options) if following else read_groups(groups, options, previous=query.previous)
         async with aclosing(batches):
             async for batch in batches:
                 yield batch

@@ -67,8 +67,8 @@ class LiveTables:
         word, _, name = query.resource.partition(" ")
         if word == TREE:
             return await self._tree(query, name)
-        if known := known_kind(query.resource):
-            return Listing(query, known, self._open_cluster, self._witness)
+        if typed_kind := known_kind(query.resource):
+            return Listing(query, typed_kind, self._open_cluster, self._witness)
         kind_of = partial(self.kind, name=query.resource)
         return Listing(query, await self._find_kind(query), self._open_cluster, self._witness, kind_of=kind_of)
 
@@ -79,8 +79,8 @@ class LiveTables:
         roots = (known_kind(name) or await self._find_kind(replace(query, resource=name)),) if name else WORKLOADS
         return TreeListing(query, roots, self._open_cluster)
 
-    async def rights(self, wanted: Sequence[tuple[ClusterRef, Right]]) -> Rights:
-        return await review_rights(self._connections, wanted)
+    async def rights(self, questions: Sequence[tuple[ClusterRef, Right]]) -> Rights:
+        return await review_rights(self._connections, questions)
 
     async def usage(self, cluster: ClusterRef) -> AsyncGenerator[Usage, None]:
         client = await self._connections.client(cluster)
@@ -96,23 +96,23 @@ class LiveTables:
         answers = await asyncio.gather(
             *(self.kind(ref, query.resource) for ref in query.clusters), return_exceptions=True
         )
-        found = next((answer for answer in answers if isinstance(answer, Kind)), None)
-        if found is not None:
-            return found
+        kind = next((answer for answer in answers if isinstance(answer, Kind)), None)
+        if kind is not None:
+            return kind
         trouble = next((answer for answer in answers if isinstance(answer, BaseException)), None)
         raise trouble or Refusal(f"no cluster is selected in which to look up {query.resource}")
 
 
-async def review_rights(connections: ClusterConnections, wanted: Sequence[tuple[ClusterRef, Right]]) -> Rights:
+async def review_rights(connections: ClusterConnections, questions: Sequence[tuple[ClusterRef, Right]]) -> Rights:
     """The results of access reviews, without those of unreachable clusters."""
     by_cluster: dict[ClusterRef, list[Right]] = {}
-    for ref, right in wanted:
+    for ref, right in questions:
         by_cluster.setdefault(ref, []).append(right)
-    found: dict[tuple[ClusterRef, Right], str | None] = {}
+    results: dict[tuple[ClusterRef, Right], str | None] = {}
     for ref, rights in by_cluster.items():
         try:
             answers = await (await connections.client(ref)).reviews.answers(rights)
         except Trouble:
             continue
-        found |= {(ref, right): answer for right, answer in answers.items()}
-    return Rights(found)
+        results |= {(ref, right): answer for right, answer in answers.items()}
+    return Rights(results)

@@ -24,21 +24,21 @@ class Flavor:
         """Where it is below the minimum, "" if it is large enough; a boot `volume` (GiB) replaces its own disk."""
         disk = volume if volume is not None else self.disk
         lacking = [
-            f"{has} {unit} of {least}"
-            for has, least, unit in (
+            f"{amount} {unit} of {minimum}"
+            for amount, minimum, unit in (
                 (self.vcpus, MIN_VCPUS, "vCPUs"),
                 (self.ram, MIN_RAM, "MiB of memory"),
                 (disk, MIN_DISK, "GiB of disk"),
             )
-            if has < least
+            if amount < minimum
         ]
         return ", ".join(lacking)
 
 
 def matches(words: str, name: str, properties: Iterable[tuple[str, str]] = ()) -> bool:
     """Whether each word is part of the name, or one of the properties as `KEY=VALUE`."""
-    known = {f"{key}={value}".lower() for key, value in properties}
-    return all(word in name.lower() or word in known for word in words.lower().split())
+    assignments = {f"{key}={value}".lower() for key, value in properties}
+    return all(word in name.lower() or word in assignments for word in words.lower().split())
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,15 +11,16 @@ class AlreadyOwned(Refusal):
     """Machines belong to somebody else; `owners` maps the name that users know a machine by to its owner."""
 
     def __init__(self, owners: Mapping[str, str], *, fix: str = "") -> None:
-        super().__init__(_sentence(owners), fix=fix)
+        super().__init__(_describe_owners(owners), fix=fix)
         self.owners = dict(owners)
 
 
-def _sentence(owners: Mapping[str, str]) -> str:
+def _describe_owners(owners: Mapping[str, str]) -> str:
     """The error message, with machines grouped by owner."""
     names: dict[str, list[str]] = {}
-    for name, whose in owners.items():
-        names.setdefault(whose, []).append(name)
+    for name, owner in owners.items():
+        names.setdefault(owner, []).append(name)
     return "; ".join(
-        f"{', '.join(some)} {'belongs' if len(some) == 1 else 'belong'} to {whose}" for whose, some in names.items()
+        f"{', '.join(machines)} {'belongs' if len(machines) == 1 else 'belong'} to {owner}"
+        for owner, machines in names.items()
     )

@@ -27,7 +27,7 @@ class ClusterVersions:
 class KnownVersions:
     """The component versions of each supported Kubernetes minor, newest first, and those of the clusters.
 
-    `updated` tells whether some come from a newer version table than the built-in one.
+    `updated` says whether some come from a newer version table than the built-in one.
     """
 
     kubernetes: Mapping[str, Mapping[str, str]]

@@ -23,7 +23,7 @@ class NamespaceRef:
 
 @dataclass(frozen=True, slots=True)
 class FieldDifference:
-    """A field with two values; None stands for a missing one, and long values are shortened."""
+    """A field with two values; None means that it is missing, and long values are shortened."""
 
     path: str
     left: str | None
@@ -59,9 +59,9 @@ class ObjectPair:
     @property
     def target(self) -> Target:
         """The object on the side where it exists, the left one first."""
-        found = self.left or self.right
-        assert found is not None, "an object exists on at least one side"
-        return found
+        target = self.left or self.right
+        assert target is not None, "an object exists on at least one side"
+        return target
 
     @property
     def kind(self) -> Kind:

@@ -23,7 +23,7 @@ class ActionLink:
 
 @dataclass(frozen=True, slots=True)
 class Evidence:
-    """A fact that shows a finding; `time` is in seconds since the epoch, `way` leads to where it was read."""
+    """A fact that shows a finding; `time` is in seconds since the epoch, `link` opens where it was read."""
 
     source: Source
     text: str
@@ -34,7 +34,7 @@ class Evidence:
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """A cause in one sentence, with the way to the object that it is about, and actions that may help.
+    """A cause in one sentence, with a link to the object that it is about, and actions that may help.
 
     `cause` is its constant name, for programs. `container` is the container that it is about, and `node` the node whose
     machine may know more.

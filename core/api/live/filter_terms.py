@@ -58,9 +58,9 @@ def take_terms(text: str, columns: Sequence[FilterColumn]) -> tuple[tuple[Term, 
     """Find the comparisons in a filter; returns them, the rest of the text, and the first mistake."""
     terms: list[Term] = []
     problems: list[str] = []
-    for found in _TERM.finditer(text):
+    for match in _TERM.finditer(text):
         try:
-            terms.append(Term(found[0], _compare(columns, *found.groups())))
+            terms.append(Term(match[0], _compare(columns, *match.groups())))
         except TermError as error:
             problems.append(str(error))
     return tuple(terms), _TERM.sub("", text).strip(), next(iter(problems), "")
@@ -77,11 +77,11 @@ def _compare(columns: Sequence[FilterColumn], inverse: str, title: str, sign: st
 
 
 def _column(columns: Sequence[FilterColumn], title: str) -> FilterColumn:
-    wanted = _plain(title)
+    normalized = _plain(title)
     named = {_plain(column.title): column for column in columns if column.title}
-    if wanted in named:
-        return named[wanted]
-    near = [column for name, column in named.items() if name.startswith(wanted)]
+    if normalized in named:
+        return named[normalized]
+    near = [column for name, column in named.items() if name.startswith(normalized)]
     if len(near) == 1:
         return near[0]
     if near:
@@ -99,19 +99,19 @@ def _ordered(column: FilterColumn, sign: str, value: str) -> Compare:
         )
 
     def ordered(row: Any, now: float) -> bool:
-        found = amount(row, now)
-        return found is not None and compare(found, limit)
+        actual = amount(row, now)
+        return actual is not None and compare(actual, limit)
 
     return ordered
 
 
 def _equal(column: FilterColumn, value: str) -> Compare:
     """Compares the text, each part of a list such as "a,b", and the amount if there is one."""
-    text, amount, wanted = column.text, column.amount, _amount(column, value)
+    text, amount, expected = column.text, column.amount, _amount(column, value)
     is_wanted = lru_cache(maxsize=1024)(_matcher(value))
 
     def equal(row: Any, now: float) -> bool:
-        if amount is not None and wanted is not None and amount(row, now) == wanted:
+        if amount is not None and expected is not None and amount(row, now) == expected:
             return True
         return is_wanted(text(row, now))
 
@@ -119,9 +119,9 @@ def _equal(column: FilterColumn, value: str) -> Compare:
 
 
 def _matcher(value: str) -> Callable[[str], bool]:
-    any_of = "|".join(re.escape(one).replace(r"\*", ".*") for one in value.split(",") if one)
+    any_of = "|".join(re.escape(alternative).replace(r"\*", ".*") for alternative in value.split(",") if alternative)
     pattern = re.compile(any_of or re.escape(value), re.IGNORECASE)
-    return lambda shown: any(pattern.fullmatch(part) for part in (shown, *shown.split(",")))
+    return lambda cell: any(pattern.fullmatch(part) for part in (cell, *cell.split(",")))
 
 
 def _amount(column: FilterColumn, value: str) -> float | None:

@@ -111,12 +111,12 @@ def _fuzzy(letters: str) -> Test:
 
 def _labels(text: str) -> tuple[Selector, str, str]:
     """The selector, the text around it, and the error message."""
-    found = _SELECTOR.search(text)
-    if found is None:
+    match = _SELECTOR.search(text)
+    if match is None:
         return (), text, ""
-    rest = text[found.end() :]
+    rest = text[match.end() :]
     end = _end(rest)
-    others = f"{text[: found.start()]} {rest[end:]}".strip()
+    others = f"{text[: match.start()]} {rest[end:]}".strip()
     try:
         return parse_selector(rest[:end]), others, ""
     except Refusal as refusal:
@@ -129,9 +129,9 @@ _WORD = re.compile(r"\s*(?:[^\s,()]+\s+(?:in|notin)\s*\([^()]*\)|[^\s,]+)\s*(?:,
 def _end(text: str) -> int:
     """The end of a selector: the first space that does not follow a comma between requirements."""
     place = 0
-    while found := _WORD.match(text, place):
-        place = found.end()
-        if not found[0].rstrip().endswith(","):
+    while position := _WORD.match(text, place):
+        place = position.end()
+        if not position[0].rstrip().endswith(","):
             break
     return place
 

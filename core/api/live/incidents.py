@@ -26,7 +26,7 @@ class IncidentsApi(Protocol):
         A part that cannot be read says why.
 
         Raises:
-            NotFound: the object does not exist, and no event tells of it.
+            NotFound: the object does not exist, and no event mentions it.
             Trouble: the cluster does not answer.
         """
         ...

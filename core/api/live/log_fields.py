@@ -60,17 +60,19 @@ def severity(text: str) -> Severity:
     """The severity of a line, "" if unknown; only the first 200 characters are searched, except in JSON."""
     if text.startswith("{") and (document := json_fields(text)) is not None:
         return severity_of(document)
-    head = text[:_LOOKED_AT]
-    if klog := _KLOG.match(head):
+    beginning = text[:_LOOKED_AT]
+    if klog := _KLOG.match(beginning):
         return _KLOG_LETTERS[klog[1]]
-    found = _FIELD.search(head) or _BRACKETS.search(head) or _HEAD.search(head) or _FIRST.match(head)
-    return _WORDS.get(found[1].lower(), "") if found else ""
+    match = (
+        _FIELD.search(beginning) or _BRACKETS.search(beginning) or _HEAD.search(beginning) or _FIRST.match(beginning)
+    )
+    return _WORDS.get(match[1].lower(), "") if match else ""
 
 
-def severity_of(found: Mapping[str, Any]) -> Severity:
+def severity_of(parsed: Mapping[str, Any]) -> Severity:
     """The severity in the fields of a line, "" if there is none."""
     for name in _NAMES:
-        value = value_at(found, name)
+        value = value_at(parsed, name)
         if isinstance(value, str):
             return _WORDS.get(value.lower(), "")
         if isinstance(value, int) and not isinstance(value, bool):
@@ -90,20 +92,20 @@ def json_fields(text: str) -> dict[str, Any] | None:
 
 def fields(text: str) -> dict[str, Any]:
     """The fields of a line in JSON, or in logfmt with at least two fields; otherwise none."""
-    found = json_fields(text)
-    if found is not None:
-        return found
+    parsed = json_fields(text)
+    if parsed is not None:
+        return parsed
     pairs = [(pair[1], pair[2]) for pair in _PAIR.finditer(text) if pair[2] is not None]
     if len(pairs) < _FEWEST_PAIRS:
         return {}
     return {name: _unquoted(value) for name, value in pairs}
 
 
-def value_at(found: Mapping[str, Any], path: str) -> Any:
+def value_at(parsed: Mapping[str, Any], path: str) -> Any:
     """The field with this name or at this dotted path, None if there is none."""
-    if path in found:
-        return found[path]
-    value: Any = found
+    if path in parsed:
+        return parsed[path]
+    value: Any = parsed
     for name in path.split("."):
         if not isinstance(value, Mapping) or name not in value:
             return None

@@ -74,13 +74,13 @@ def selects(selector: Sequence[Requirement], labels: Mapping[str, str]) -> bool:
 
 
 def _requirement(text: str) -> Requirement:
-    if found := _SET.match(text):
-        values = tuple(value.strip() for value in found[3].split(","))
-        return Requirement(found[1], found[2], values)
-    if found := _EQUAL.match(text):
-        return Requirement(found[1], "notin" if found[2] == "!=" else "in", (found[3],))
-    if found := _THERE.match(text):
-        return Requirement(found[2], "absent" if found[1] else "exists")
+    if match := _SET.match(text):
+        values = tuple(value.strip() for value in match[3].split(","))
+        return Requirement(match[1], match[2], values)
+    if match := _EQUAL.match(text):
+        return Requirement(match[1], "notin" if match[2] == "!=" else "in", (match[3],))
+    if match := _THERE.match(text):
+        return Requirement(match[2], "absent" if match[1] else "exists")
     raise Refusal(
         f"{text!r} is not a valid label selector", fix="write key=value, key!=value, key in (a,b), key or !key"
     )

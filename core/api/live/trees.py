@@ -1,4 +1,4 @@
-"""Trees of live objects: from workloads down to their containers, with what these use and what leads to them."""
+"""Trees of live objects: from workloads down to their containers, with what these use and what routes to them."""
 
 from __future__ import annotations
 

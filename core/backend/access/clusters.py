@@ -30,6 +30,6 @@ class Clusters:
         with self._records.journal.entry("managed", environment=environment, cluster=cluster, subject=cluster):
             async with self._records.context(declared) as context:
                 await context.observe()
-                found = own_cluster(context, cluster)
+                cluster_context = own_cluster(context, cluster)
                 with requiring_deployment(cluster):
-                    yield ManagedCluster(workload_context(context, found), context.run_on)
+                    yield ManagedCluster(workload_context(context, cluster_context), context.run_on)

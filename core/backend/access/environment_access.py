@@ -97,9 +97,9 @@ class EnvironmentAccess:
             return None
         reach = parse_stored(record.document, ref.environment).provider.cloud_reach
         routes = {plane.name: route(reach, plane, machines) for plane in planes if plane.address}
-        if any(found.jump is not None for found in routes.values()):
+        if any(plane_route.jump is not None for plane_route in routes.values()):
             return None
-        servers = {name: f"https://{found.address}:{API_PORT}" for name, found in routes.items()}
+        servers = {name: f"https://{plane_route.address}:{API_PORT}" for name, plane_route in routes.items()}
         kubeconfig = embedded_kubeconfig(ref.cluster, next(iter(servers.values())), _HOLDER, certificates)
         return ApiAccess(ref.cluster, kubeconfig, servers)
 
@@ -120,10 +120,10 @@ class EnvironmentAccess:
         if not context.clusters or machines != self._machines.get(ref.environment):
             context.load_components()
             self._machines[ref.environment] = machines
-        found = context.clusters.get(ref.cluster)
-        if found is None:
+        cluster_context = context.clusters.get(ref.cluster)
+        if cluster_context is None:
             raise NotFound(f"cluster {ref.cluster} does not exist", where=ref.environment)
-        return found
+        return cluster_context
 
     async def machine(self, ref: ClusterRef, name: str) -> Connection:
         """The shared connection to a machine."""
@@ -167,8 +167,8 @@ class EnvironmentAccess:
             raise Refusal(f"{ref} was not created by Gondolier, which therefore cannot log in to its machines")
         context = await self._environment(ref.environment)
         if context.existing is not None:
-            what = "its cluster was not created by Gondolier, which therefore cannot log in to its machines"
-            raise Refusal(what, where=ref.environment)
+            message = "its cluster was not created by Gondolier, which therefore cannot log in to its machines"
+            raise Refusal(message, where=ref.environment)
         return context
 
     def _keys(self, ref: ClusterRef) -> Path:
@@ -185,13 +185,13 @@ class EnvironmentAccess:
         record = self._store.environments.require(name)
         if record.document is None:
             raise Refusal("the environment has not been deployed yet", where=name, fix=f"`gondolier deploy {name}`")
-        known = self._contexts.get(name)
-        if known is not None and known[0] == record.document:
-            return known[1]
+        cached = self._contexts.get(name)
+        if cached is not None and cached[0] == record.document:
+            return cached[1]
         context = EnvironmentContext(self._store, parse_stored(record.document, name))
         self._contexts[name] = record.document, context
-        if known is not None:
-            await known[1].close()
+        if cached is not None:
+            await cached[1].close()
         return context
 
 

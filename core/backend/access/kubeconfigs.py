@@ -28,19 +28,19 @@ class Kubeconfigs:
         async with self._records.context(declared) as context:
             context.machines = await context.cloud.machines()
             await context.observe()
-            found = own_cluster(context, cluster)
+            cluster_context = own_cluster(context, cluster)
             with requiring_deployment(cluster):
-                address = declared_api_url(found.blueprint.cluster) or await context.api_address(cluster)
-                return found.blueprint.kubeconfig("admin", address, user="gondolier-admin").decode()
+                address = declared_api_url(cluster_context.blueprint.cluster) or await context.api_address(cluster)
+                return cluster_context.blueprint.kubeconfig("admin", address, user="gondolier-admin").decode()
 
     @asynccontextmanager
     async def file(self, environment: str, cluster: str) -> AsyncIterator[Path]:
         async with self._records.context(self._records.deployed(environment)) as context:
             context.load_components()
-            found = own_cluster(context, cluster)
+            cluster_context = own_cluster(context, cluster)
             with requiring_deployment(cluster):
                 url = await (await context.api(cluster)()).url()
-                text = found.blueprint.kubeconfig("admin", url, user="gondolier-admin")
+                text = cluster_context.blueprint.kubeconfig("admin", url, user="gondolier-admin")
             with private_kubeconfig(yaml.safe_load(text)) as path:
                 yield path
 
@@ -53,8 +53,8 @@ def own_cluster(context: EnvironmentContext, name: str) -> ClusterContext:
         NotFound: there is none of that name.
     """
     if context.existing is not None:
-        what = f"its cluster is that of context {context.existing.provider.context} in your own kubeconfig"
-        raise Refusal(what, where=context.name)
+        message = f"its cluster is that of context {context.existing.provider.context} in your own kubeconfig"
+        raise Refusal(message, where=context.name)
     if name not in context.clusters:
         raise NotFound(f"there is no cluster {name} in environment {context.name}")
     return context.clusters[name]

@@ -23,10 +23,10 @@ def entry_of(name: str) -> Entry:
     Raises:
         Refusal: there is none.
     """
-    found = library().entries.get(name)
-    if found is None or not found.listed:
+    entry = library().entries.get(name)
+    if entry is None or not entry.listed:
         raise Refusal(f"the catalogue has no entry {name}", fix="`gondolier catalogue` lists them")
-    return found
+    return entry
 
 
 def only_cluster(declaration: Declaration) -> str:
@@ -37,47 +37,47 @@ def only_cluster(declaration: Declaration) -> str:
     """
     if declaration.provider.HAS_CLUSTER:
         return ""
-    known = [cluster.name for cluster in declaration.clusters()]
-    if len(known) != 1:
-        what = f"it has {len(known)} clusters" if known else "it has no cluster"
-        raise Refusal(what, where=declaration.environment, fix="name a cluster or a Docker host")
-    return known[0]
+    names = [cluster.name for cluster in declaration.clusters()]
+    if len(names) != 1:
+        message = f"it has {len(names)} clusters" if names else "it has no cluster"
+        raise Refusal(message, where=declaration.environment, fix="name a cluster or a Docker host")
+    return names[0]
 
 
 def with_entry(text: str, environment: Environment, request: AdditionRequest) -> str:
     """The document with the ordered entry; its text is kept where possible, and it is checked again as a whole.
 
     Raises:
-        Refusal: the entry does not go there.
+        Refusal: the entry cannot be added there.
         DocumentError: a parameter is missing or wrong, or a name is taken.
     """
     try:
         added = build_addition(request, library().entries)
     except NotSupported as error:
         raise Refusal(str(error), where=environment.name) from None
-    wanted = to_yaml(_merged(environment, request, added))
-    checked = parse(wanted, f"{environment.name} with {request.entry.id}", extra_check=find_mistakes)
-    kept = append_components(text, added.components) if not added.applications else None
-    return kept if kept is not None and _same(kept, checked) else dump(checked)
+    merged_text = to_yaml(_merged(environment, request, added))
+    checked = parse(merged_text, f"{environment.name} with {request.entry.id}", extra_check=find_mistakes)
+    appended = append_components(text, added.components) if not added.applications else None
+    return appended if appended is not None and _same(appended, checked) else dump(checked)
 
 
 def _merged(environment: Environment, request: AdditionRequest, added: Addition) -> Mapping[str, Any]:
-    said: dict[str, Any] = to_plain_data(environment)
-    said["components"] = [*said.get("components", []), *added.components]
+    document: dict[str, Any] = to_plain_data(environment)
+    document["components"] = [*document.get("components", []), *added.components]
     if request.host is not None:
-        _host(said, environment, request.host)["applications"] += added.applications
-    return said
+        _host(document, environment, request.host)["applications"] += added.applications
+    return document
 
 
-def _host(said: dict[str, Any], environment: Declaration, name: str) -> dict[str, Any]:
-    for component in said["components"]:
+def _host(document: dict[str, Any], environment: Declaration, name: str) -> dict[str, Any]:
+    for component in document["components"]:
         if component["name"] == name and component["kind"] == DockerStandaloneHost.__name__:
             component.setdefault("applications", [])
-            found: dict[str, Any] = component
-            return found
-    known = ", ".join(host.name for host in environment.hosts()) or "it has none"
-    raise Refusal(f"there is no Docker host {name}", where=environment.name, fix=f"its Docker hosts: {known}")
+            host_entry: dict[str, Any] = component
+            return host_entry
+    names = ", ".join(host.name for host in environment.hosts()) or "it has none"
+    raise Refusal(f"there is no Docker host {name}", where=environment.name, fix=f"its Docker hosts: {names}")
 
 
-def _same(text: str, wanted: Environment) -> bool:
-    return parse(text, extra_check=find_mistakes) == wanted
+def _same(text: str, expected: Environment) -> bool:
+    return parse(text, extra_check=find_mistakes) == expected

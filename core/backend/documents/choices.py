@@ -6,7 +6,7 @@ import asyncio
 
 from core.api.home.choices import CloudChoices
 
-PATIENCE = 10.0
+RETRY_SECONDS = 10.0
 """Seconds to retry a cloud that is busy or away, while the user waits at a form."""
 
 TIMEOUT = 15
@@ -31,7 +31,7 @@ async def cloud_choices(cloud: str, region: str | None = None, project: str | No
     from core.providers.openstack.objects.offerings import Offerings
     from core.providers.openstack.preflight.quotas import quotas
 
-    calls = Calls(Login(cloud, region, project, TIMEOUT), retry_timeout=PATIENCE)
+    calls = Calls(Login(cloud, region, project, TIMEOUT), retry_timeout=RETRY_SECONDS)
     catalogue = Offerings(calls)
     try:
         flavors, images, key_pairs, zones, networks, limits = await asyncio.gather(
@@ -39,7 +39,7 @@ async def cloud_choices(cloud: str, region: str | None = None, project: str | No
             catalogue.images(),
             catalogue.key_pairs(),
             catalogue.zones(),
-            calls.query(lambda connection: [network_row(one) for one in connection.network.networks()]),
+            calls.query(lambda connection: [network_row(network) for network in connection.network.networks()]),
             quotas(calls),
         )
     finally:
@@ -49,7 +49,7 @@ async def cloud_choices(cloud: str, region: str | None = None, project: str | No
         images=tuple(images),
         key_pairs=tuple(key_pairs),
         zones=tuple(zones),
-        networks=tuple(sorted(one.name for one in networks if not one.external)),
-        external_networks=tuple(sorted(one.name for one in networks if one.external)),
+        networks=tuple(sorted(network.name for network in networks if not network.external)),
+        external_networks=tuple(sorted(network.name for network in networks if network.external)),
         quotas=tuple(limits),
     )

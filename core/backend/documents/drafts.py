@@ -91,9 +91,9 @@ class Documents:
             own=draft.author == self.store.caller,
         )
 
-    def _others(self, environment: str, shown: Draft | None, base: int) -> Iterator[SavedDraft]:
+    def _others(self, environment: str, current: Draft | None, base: int) -> Iterator[SavedDraft]:
         for draft in self.store.drafts.list(environment):
-            if draft != shown:
+            if draft != current:
                 ancestor = self._deployed_at(environment, min(base, draft.base))
                 yield SavedDraft(draft.author, draft.document, draft.base, draft.updated, ancestor)
 
@@ -105,17 +105,20 @@ class Documents:
         return ()
 
     async def save(self, text: str, *, base: int | None = None) -> str:
-        name = _name_of(text)
+        name = _environment_name(text)
         self.store.drafts.save(name, text, self.store.caller, base)
         return name
 
     async def discard(self, environment: str) -> None:
-        record, own = self.store.environments.require(environment), self.store.drafts.of(environment, self.store.caller)
-        others = [one.author for one in self.store.drafts.list(environment) if one != own]
-        if own is None and others:
+        record, own_draft = (
+            self.store.environments.require(environment),
+            self.store.drafts.of(environment, self.store.caller),
+        )
+        others = [draft.author for draft in self.store.drafts.list(environment) if draft != own_draft]
+        if own_draft is None and others:
             raise Refusal(f"you have no draft of {environment}", fix=f"{', '.join(others)} can drop their own")
-        if own is not None:
-            self.store.drafts.discard(own.id)
+        if own_draft is not None:
+            self.store.drafts.discard(own_draft.id)
         if record.document is None and not others:
             self.store.environments.delete(environment)
 
@@ -127,7 +130,7 @@ class Documents:
             )
         self._require_free(name)
         drafts = self.store.drafts.list(environment)
-        named = [(_named(draft.document, environment, name), draft.author) for draft in drafts]
+        named = [(_renamed(draft.document, environment, name), draft.author) for draft in drafts]
         # The newest draft must stay the newest: a deployment may use it.
         with self.store.transaction():
             for text, author in reversed(named):
@@ -136,7 +139,7 @@ class Documents:
 
     async def clone(self, environment: str, name: str) -> None:
         self._require_free(name)
-        text = _named((await self.state(environment)).text, environment, name)
+        text = _renamed((await self.state(environment)).text, environment, name)
         await self.save(_protected(text) if is_protected(self.store, environment) else text)
 
     async def export(self, environment: str, path: Path) -> Path:
@@ -178,16 +181,16 @@ class Documents:
         return None
 
 
-def _named(text: str, environment: str, name: str) -> str:
+def _renamed(text: str, environment: str, name: str) -> str:
     """The environment's document with another name; the text is kept if the name is on its own line.
 
     Raises:
-        Refusal: that name is none, or the document has mistakes.
+        Refusal: the name is invalid, or the document has mistakes.
     """
-    named = _NAME.sub(lambda found: f"environment: {name}", text.removeprefix("\ufeff"), count=1)
-    if _name_of(named) == environment:
+    named = _NAME.sub(lambda line: f"environment: {name}", text.removeprefix("\ufeff"), count=1)
+    if _environment_name(named) == environment:
         named = dump(parse(text).model_copy(update={"environment": name}))
-    if _name_of(named) != name:
+    if _environment_name(named) != name:
         raise Refusal(f"`{name}` is not a valid name", where=environment)
     return named
 
@@ -197,15 +200,15 @@ def _protected(text: str) -> str:
     declared = parse(text)
     if declared.protected is not None:
         return text
-    wanted = declared.model_copy(update={"protected": True})
+    expected = declared.model_copy(update={"protected": True})
     changed = _NAME.sub(lambda line: f"{line[0]}\nprotected: true", text, count=1)
     with suppress(DocumentError):
-        if parse(changed) == wanted:
+        if parse(changed) == expected:
             return changed
-    return dump(wanted)
+    return dump(expected)
 
 
-def _name_of(text: str) -> str:
+def _environment_name(text: str) -> str:
     """The environment that a document declares.
 
     Raises:

@@ -62,18 +62,18 @@ async def _query_member(voter: Connection, url: str) -> Answer:
 def _member(entry: Mapping[str, Any], answers: Mapping[str, Answer]) -> MemberView:
     endpoint = next(iter(entry.get("clientURLs") or ()), "")
     status, latency, trouble = answers.get(endpoint, (None, None, "not started yet"))
-    found = status or {}
+    fields = status or {}
     return MemberView(
         id=f"{entry['ID']:x}",
         name=entry.get("name", ""),
         endpoint=endpoint,
         learner=bool(entry.get("isLearner")),
-        leader=bool(status) and found.get("leader") == entry["ID"],
-        version=found.get("version", ""),
-        db_size=int(found.get("dbSize", 0)),
-        db_in_use=int(found.get("dbSizeInUse", 0)),
-        raft_index=int(found.get("raftIndex", 0)),
-        raft_term=int(found.get("raftTerm", 0)),
+        leader=bool(status) and fields.get("leader") == entry["ID"],
+        version=fields.get("version", ""),
+        db_size=int(fields.get("dbSize", 0)),
+        db_in_use=int(fields.get("dbSizeInUse", 0)),
+        raft_index=int(fields.get("raftIndex", 0)),
+        raft_term=int(fields.get("raftTerm", 0)),
         latency=latency,
         trouble=trouble,
     )
@@ -81,10 +81,10 @@ def _member(entry: Mapping[str, Any], answers: Mapping[str, Answer]) -> MemberVi
 
 def _alarms(text: str, listed: Sequence[Mapping[str, Any]]) -> list[str]:
     names = {entry["ID"]: entry.get("name", "") for entry in listed}
-    found = json.loads(text or "{}").get("alarms") or ()
+    alarms = json.loads(text or "{}").get("alarms") or ()
     return [
         f"{_ALARMS.get(alarm.get('alarm'), alarm.get('alarm'))} on {names.get(alarm.get('memberID'), '?')}"
-        for alarm in found
+        for alarm in alarms
     ]
 
 

@@ -31,10 +31,10 @@ def parse(text: str) -> HaproxyStatus:
     Raises:
         ValueError: the text has another format.
     """
-    head, mark, table = text.partition("# pxname,")
+    info_text, mark, table = text.partition("# pxname,")
     if not mark:
         raise ValueError("the answer of HAProxy has no table")
-    info = dict(_pair(line) for line in head.splitlines() if ": " in line)
+    info = dict(_pair(line) for line in info_text.splitlines() if ": " in line)
     rows = list(csv.DictReader(io.StringIO("pxname," + table.strip())))
     return HaproxyStatus(
         version=info.get("Version", ""),
@@ -52,14 +52,14 @@ def _pair(line: str) -> tuple[str, str]:
 
 
 def _proxies(rows: Sequence[Mapping[str, str]]) -> list[ProxyView]:
-    found = []
+    proxies = []
     for name in dict.fromkeys(row["pxname"] for row in rows):
-        own = [row for row in rows if row["pxname"] == name]
-        front = next((row for row in own if row["svname"] == "FRONTEND"), None)
+        proxy_rows = [row for row in rows if row["pxname"] == name]
+        front = next((row for row in proxy_rows if row["svname"] == "FRONTEND"), None)
         if front is not None:
-            servers = [row for row in own if row["svname"] not in ("FRONTEND", "BACKEND")]
-            found.append(_proxy(front, servers))
-    return found
+            servers = [row for row in proxy_rows if row["svname"] not in ("FRONTEND", "BACKEND")]
+            proxies.append(_proxy(front, servers))
+    return proxies
 
 
 def _proxy(front: Mapping[str, str], servers: Sequence[Mapping[str, str]]) -> ProxyView:

@@ -103,10 +103,10 @@ def _command(unit: str, position: _Position, follow: bool) -> str:
 
 def record(source: LogSource, line: str) -> LogRecord:
     """Parse a line of `journalctl --output=short-unix` ("1700000000.123456 host unit[1]: text")."""
-    found = _LINE.match(line)
-    if found is None:
+    match = _LINE.match(line)
+    if match is None:
         return LogRecord(source, 0, line)
-    return LogRecord(source, int(found[1]) * _BILLION + int(found[2].ljust(9, "0")), found[3])
+    return LogRecord(source, int(match[1]) * _BILLION + int(match[2].ljust(9, "0")), match[3])
 
 
 async def _batched(connection: Connection, command: str) -> AsyncGenerator[list[str], None]:

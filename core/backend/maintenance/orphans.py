@@ -45,16 +45,16 @@ class Orphans:
 
 def clouds_of(store: Store) -> list[OpenStack]:
     """The clouds of this home's environments, each once."""
-    found: dict[tuple[str, ...], OpenStack] = {}
+    clouds: dict[tuple[str, ...], OpenStack] = {}
     for record in store.environments.list():
         for provider in _providers(store, record.name, record.document):
-            found.setdefault((provider.cloud, provider.region or "", provider.project or ""), provider)
-    return list(found.values())
+            clouds.setdefault((provider.cloud, provider.region or "", provider.project or ""), provider)
+    return list(clouds.values())
 
 
 def _providers(store: Store, name: str, document: str | None) -> list[OpenStack]:
     texts = [text for text in (document, *(draft.document for draft in store.drafts.list(name))) if text]
-    found = []
+    providers = []
     for text in texts:
         try:
             provider = parse_stored(text, name).provider
@@ -62,32 +62,32 @@ def _providers(store: Store, name: str, document: str | None) -> list[OpenStack]
             # A document of another version must not hide the other clouds.
             continue
         if isinstance(provider, OpenStack):
-            found.append(provider)
-    return found
+            providers.append(provider)
+    return providers
 
 
 async def orphans(store: Store, clouds: Sequence[OpenStack]) -> list[Orphan]:
     """What these clouds have of environments that are not in this home's database.
 
     Raises:
-        Refusal: there is no cloud to look at.
+        Refusal: there is no cloud to search.
     """
     if not clouds:
         fix = "name one of clouds.yaml with --cloud"
         raise Refusal("this home has no environment in a cloud", fix=fix)
-    known = {record.id.replace("-", "")[:SHORT] for record in store.environments.list()}
-    home, found = home_identity(store.home), []
+    known_ids = {record.id.replace("-", "")[:SHORT] for record in store.environments.list()}
+    home, leftovers = home_identity(store.home), []
     for provider in clouds:
         async with _entered(provider) as calls:
             for marks, objects in (await _remains(calls)).items():
-                if marks.identity not in known:
+                if marks.identity not in known_ids:
                     # What was exported may live on in another home.
-                    went = store.operations.find(action="export", result="succeeded", environment=marks.environment)
-                    mine = marks.home == home and not went
-                    found.append(
-                        Orphan(provider.cloud, marks.environment, marks.identity, mine, tuple(objects), provider)
+                    exports = store.operations.find(action="export", result="succeeded", environment=marks.environment)
+                    is_ours = marks.home == home and not exports
+                    leftovers.append(
+                        Orphan(provider.cloud, marks.environment, marks.identity, is_ours, tuple(objects), provider)
                     )
-    return sorted(found, key=lambda one: (one.cloud, not one.ours, one.environment, one.id))
+    return sorted(leftovers, key=lambda orphan: (orphan.cloud, not orphan.ours, orphan.environment, orphan.id))
 
 
 def refuse_known(store: Store, orphan: Orphan) -> None:
@@ -100,8 +100,8 @@ async def remove_orphan(store: Store, orphan: Orphan, report: Report) -> None:
     """Remove an orphan, and verify that nothing is left.
 
     Raises:
-        Refusal: an environment of this home is it, by now.
-        Transient: something is still in use or on its way out.
+        Refusal: it has become an environment of this home.
+        Transient: something is still in use or being deleted.
     """
     from core.providers.openstack.provider import OpenStackCloud
 

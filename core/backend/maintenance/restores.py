@@ -128,10 +128,10 @@ class Restores:
                 if record is None or record.document is None:
                     reclaim_machines(context)
                 targets, consent = await self._examine(context, source, accepted, roll_back=roll_back)
-                told = [*_lost(consent), *_notes(context, source, targets, roll_back=roll_back)]
+                warnings = [*_loss_warnings(consent), *_notes(context, source, targets, roll_back=roll_back)]
                 if roll_back:
-                    return await self._roll_back(context, source, targets, printer, entry, told=told)
-                stages = _telling(told, restore_stages(context, source, targets))
+                    return await self._roll_back(context, source, targets, printer, entry, warnings=warnings)
+                stages = _with_warnings(warnings, restore_stages(context, source, targets))
                 return await self._execute(context, self._order(context), stages, printer, entry)
 
     async def _examine(
@@ -153,7 +153,7 @@ class Restores:
         printer: Printer,
         entry: OpenEntry,
         *,
-        told: Sequence[str],
+        warnings: Sequence[str],
     ) -> Outcome:
         """Document, versions and restores are recorded in one transaction: from then on, every run goes back."""
 
@@ -178,7 +178,7 @@ class Restores:
         order = replace(present, document=former_document(context.declared, targets), prepare=prepare)
         async with self._observed(context.name, order.document) as former:
             former.ownership = context.ownership
-            stages = _telling(told, requested_restore_stages(former, list(restores), volumes))
+            stages = _with_warnings(warnings, requested_restore_stages(former, list(restores), volumes))
             return await self._execute(former, order, stages, printer, entry)
 
     async def describe_recovery(self, environment: str, cluster: str, accepted: Collection[str] = ()) -> list[str]:
@@ -195,7 +195,7 @@ class Restores:
     ) -> Outcome:
         """Start the etcd of a cluster without a quorum anew from what is left; drafts stay as they are."""
         async with self._recoverable(environment, cluster, accepted) as (context, consent):
-            stages = _telling(_lost(consent), recovery_stages(context, cluster))
+            stages = _with_warnings(_loss_warnings(consent), recovery_stages(context, cluster))
             with self._records.journal.entry("restore", environment=environment, subject=environment) as entry:
                 return await self._execute(context, self._order(context), stages, printer, entry)
 
@@ -265,23 +265,25 @@ def _unlocked(export: ExportFile, passphrase: str) -> UnlockedExport:
     return UnlockedExport(export, passphrase)
 
 
-def _lost(consent: Consent) -> list[str]:
+def _loss_warnings(consent: Consent) -> list[str]:
     return [f"lost: {line}" for line in loss_lines(consent.planned)]
 
 
 def _notes(
     context: EnvironmentContext, source: RestoreSource, targets: Sequence[Target], *, roll_back: bool
 ) -> list[str]:
-    """What is to know about volumes, keys and versions."""
-    notes = [*omitted_volumes(source, context), *(doubt for target in targets for doubt in key_warnings(target))]
+    """The notes about volumes, keys and versions."""
+    notes = [*omitted_volumes(source, context), *(warning for target in targets for warning in key_warnings(target))]
     for target in targets:
         if changes := version_changes(context.clusters[target.cluster], target):
-            kept = f"cluster {target.cluster} keeps its versions; --roll-back would undo its upgrade"
-            notes.append(f"the upgrade of {target.cluster} is undone: {changes}" if roll_back else f"{kept}: {changes}")
+            unchanged = f"cluster {target.cluster} keeps its versions; --roll-back would undo its upgrade"
+            notes.append(
+                f"the upgrade of {target.cluster} is undone: {changes}" if roll_back else f"{unchanged}: {changes}"
+            )
     return notes
 
 
-def _telling(warnings: Sequence[str], stages: Sequence[Stage]) -> list[Stage]:
+def _with_warnings(warnings: Sequence[str], stages: Sequence[Stage]) -> list[Stage]:
     """The stages, of which the first begins with these warnings."""
 
     async def first(report: Report) -> Graph:

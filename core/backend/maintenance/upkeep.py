@@ -101,7 +101,7 @@ class Maintenance:
             NotFound: there is no such cluster.
         """
         declared = self._records.deployed(environment)
-        names = [found.name for found in declared.clusters() if cluster in ("", found.name)]
+        names = [component.name for component in declared.clusters() if cluster in ("", component.name)]
         if not names:
             raise NotFound(f"there is no cluster {cluster} in environment {environment}".replace("  ", " "))
         self._refuse_change(environment, [cluster, *names])

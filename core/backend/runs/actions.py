@@ -19,18 +19,18 @@ from core.support.errors import Refusal
 async def action_context(
     records: Records, environment: str, place: str, name: str
 ) -> AsyncIterator[EnvironmentContext]:
-    """The environment as the action wants it; nothing is written.
+    """The environment in the state that the action would deploy; nothing is written.
 
     Raises:
         Refusal: the action is not possible there.
     """
     deployed = records.deployed(environment)
-    wanted = _document_after(deployed, place, name)
+    desired = _document_after(deployed, place, name)
     if name == FEWER_WORKERS:
         async with records.context(deployed) as present:
             cluster, _, pool = place.partition("/")
-            wanted = without_a_worker(deployed, cluster, pool, spare=await nodes_with_data(present, cluster))
-    async with records.context(wanted) as context:
+            desired = without_a_worker(deployed, cluster, pool, spare=await nodes_with_data(present, cluster))
+    async with records.context(desired) as context:
         if name == REPLACE:
             context.replacing = _machine(records, environment, place.partition("/")[2])
         yield context

@@ -49,11 +49,11 @@ class Runs:
             self._records.check_action(environment, component, action)
             opening = action_context(self._records, environment, component, action)
         else:
-            wanted, _, _ = self._records.document_to_deploy(environment)
-            if only_ends_protection(self._records, wanted):
+            desired, _, _ = self._records.document_to_deploy(environment)
+            if only_ends_protection(self._records, desired):
                 # This must also work where no plan can be made; the deployment refuses any loss itself.
                 return ()
-            opening = self._records.context(wanted)
+            opening = self._records.context(desired)
         async with opening as context:
             refuse_guarded_removals(self._records, context)
             return await planned_losses(context)
@@ -90,7 +90,7 @@ class Runs:
         require_no_active_run(self._store, environment)
         log = self._store.home / "logs" / f"run-{environment}.log"
         private_directory(log.parent)
-        known = self._store.deployments.latest(environment)
+        previous = self._store.deployments.latest(environment)
         with log.open("wb") as output:
             process = await asyncio.create_subprocess_exec(
                 *module_command("core", *arguments),
@@ -101,7 +101,7 @@ class Runs:
                 env=os.environ | {"GONDOLIER_HOME": str(self._store.home), CALLER_VARIABLE: self._store.caller},
             )
         # A process that ends before its deployment is recorded says why in its output.
-        while self._store.deployments.latest(environment) == known:
+        while self._store.deployments.latest(environment) == previous:
             if process.returncode is not None:
                 reason = _last_message(log.read_text(encoding="utf-8", errors="replace"))
                 raise Refusal(reason or f"the run ended with {process.returncode}", where=environment)
@@ -115,14 +115,14 @@ class Runs:
         ]
 
     async def preview(self, environment: str) -> Preview:
-        wanted, _, _ = self._records.document_to_deploy(environment)
+        desired, _, _ = self._records.document_to_deploy(environment)
         durations = self._store.journal.durations(environment)
-        async with self._records.context(wanted) as context:
+        async with self._records.context(desired) as context:
             steps = await planned_steps(context)
-            found = preview_of(
-                wanted, self._last_deployed(environment), steps, durations, simulated=context.cloud.simulated
+            preview = preview_of(
+                desired, self._last_deployed(environment), steps, durations, simulated=context.cloud.simulated
             )
-        return replace(found, notes=(await self._documents.state(environment)).notes)
+        return replace(preview, notes=(await self._documents.state(environment)).notes)
 
     def _last_deployed(self, environment: str) -> Environment | None:
         document = self._store.environments.require(environment).document

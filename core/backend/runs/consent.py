@@ -1,4 +1,4 @@
-"""Gets consent to a run's losses before the run is recorded, and upholds the protection of environments."""
+"""Gets consent to a run's losses before the run is recorded, and enforces the protection of environments."""
 
 from __future__ import annotations
 
@@ -18,13 +18,13 @@ from core.store.protection import is_protected
 from core.support.errors import Refusal, Trouble
 
 
-def with_need(records: Records, environment: str, given: Consent) -> Consent:
+def with_requirement(records: Records, environment: str, consent: Consent) -> Consent:
     """The consent, marked as needed if the environment is protected or a user can be asked."""
-    needed = given.needed or records.prompts is not None or is_protected(records.store, environment)
-    return replace(given, needed=needed)
+    needed = consent.needed or records.prompts is not None or is_protected(records.store, environment)
+    return replace(consent, needed=needed)
 
 
-async def obtain_consent(records: Records, context: EnvironmentContext, given: Consent) -> Consent:
+async def obtain_consent(records: Records, context: EnvironmentContext, offered: Consent) -> Consent:
     """The consent for deploying the context's document; the plan is only made where consent is needed.
 
     Raises:
@@ -32,19 +32,19 @@ async def obtain_consent(records: Records, context: EnvironmentContext, given: C
     """
     require_no_active_run(records.store, context.name)
     refuse_guarded_removals(records, context)
-    consent = with_need(records, context.name, given)
+    consent = with_requirement(records, context.name, offered)
     if not consent.needed:
         return consent
     return await consent_to(records, context.name, await planned_losses(context), consent)
 
 
-async def consent_to(records: Records, environment: str, losses: Sequence[Loss], given: Consent) -> Consent:
+async def consent_to(records: Records, environment: str, losses: Sequence[Loss], offered: Consent) -> Consent:
     """The consent to these losses; a user at a terminal is asked for those that are not accepted yet.
 
     Raises:
         NotAccepted: with every loss that is missing.
     """
-    consent = replace(with_need(records, environment, given), planned=(*given.planned, *losses))
+    consent = replace(with_requirement(records, environment, offered), planned=(*offered.planned, *losses))
     protected = is_protected(records.store, environment)
     if (missing := consent.missing(losses)) and records.prompts is not None and not protected:
         consent = replace(consent, names=consent.names | {*await records.prompts.losses(missing)})
@@ -55,8 +55,10 @@ async def consent_to(records: Records, environment: str, losses: Sequence[Loss],
 
 def _not_accepted(environment: str, missing: Sequence[Loss], losses: Sequence[Loss], *, protected: bool) -> NotAccepted:
     reason = "it is protected, and this would be lost for good:" if protected else "these losses were not accepted:"
-    what = "\n".join([reason, *(f"  {line}" for line in loss_lines(missing)), "nothing was changed"])
-    return NotAccepted(what, where=environment, fix=f"to go on, repeat the command with `{accepting_options(losses)}`")
+    message = "\n".join([reason, *(f"  {line}" for line in loss_lines(missing)), "nothing was changed"])
+    return NotAccepted(
+        message, where=environment, fix=f"to go on, repeat the command with `{accepting_options(losses)}`"
+    )
 
 
 async def planned_losses(context: EnvironmentContext) -> list[Loss]:
@@ -66,7 +68,7 @@ async def planned_losses(context: EnvironmentContext) -> list[Loss]:
     try:
         return unique_losses(loss for step in await planned_steps(context, plan_losses) for loss in step.losses)
     finally:
-        # The run that follows must see the machines that the plan took for replaced.
+        # The run that follows must see the machines that the plan assumed to be replaced.
         context.assumed_gone = frozenset()
 
 
@@ -77,29 +79,29 @@ def refuse_guarded_removals(records: Records, context: EnvironmentContext) -> No
             for place in ("", component):
                 records.refuse_guarded("destroy", context.name, place)
         except Refusal as refusal:
-            what = f"this would destroy {component}, and {refusal.what}"
-            raise Refusal(what, where=context.name, fix=f"put {component} into the document again") from None
+            message = f"this would destroy {component}, and {refusal.what}"
+            raise Refusal(message, where=context.name, fix=f"put {component} into the document again") from None
     if context.existing is not None and not context.as_installed and not context.declared.components:
         _refuse_guarded_emptying(records, context.name)
 
 
 def _refuse_guarded_emptying(records: Records, environment: str) -> None:
-    """In a cluster of others there is no cluster to remove: a document without components does what `destroy` does."""
+    """In an existing cluster there is no cluster to remove: a document without components does what `destroy` does."""
     names = [component.name for component in records.status(records.record(environment)).components]
     try:
         for place in ("", *names) if names else ():
             records.refuse_guarded("destroy", environment, place)
     except Refusal as refusal:
-        what = f"this would remove all of its components, and {refusal.what}"
-        raise Refusal(what, where=environment, fix="put them into the document again") from None
+        message = f"this would remove all of its components, and {refusal.what}"
+        raise Refusal(message, where=environment, fix="put them into the document again") from None
 
 
-def only_ends_protection(records: Records, wanted: Environment) -> bool:
+def only_ends_protection(records: Records, desired: Environment) -> bool:
     """Whether a document ends the environment's protection, and is otherwise the deployed one."""
-    if wanted.protected is not False or not is_protected(records.store, wanted.name):
+    if desired.protected is not False or not is_protected(records.store, desired.name):
         return False
     try:
-        return records.deployed(wanted.name).model_copy(update={"protected": False}) == wanted
+        return records.deployed(desired.name).model_copy(update={"protected": False}) == desired
     except Trouble:
         # This version cannot read the deployed document, so no draft can be the same.
         return True

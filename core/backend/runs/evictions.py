@@ -1,4 +1,4 @@
-"""Upholds guardrails for the pods that an action evicts when it takes a machine away."""
+"""Enforces guardrails for the pods that an action evicts when it removes a machine."""
 
 from __future__ import annotations
 
@@ -18,11 +18,11 @@ from core.support.errors import Refusal, Trouble
 
 async def refuse_guarded_evictions(records: Records, context: EnvironmentContext, name: str) -> None:
     """Raises `Refusal` if the action drains a node with pods that a guardrail keeps from being deleted."""
-    wanted, rails = action(name), read_guardrails()
-    nodes = tuple(node for node in _drained(context) if guardrails.depends_on_removals(wanted, node, rails))
+    requested, rails = action(name), read_guardrails()
+    nodes = tuple(node for node in _drained(context) if guardrails.depends_on_removals(requested, node, rails))
     selection = Selection(records.status(records.record(context.name)), objects=nodes, guardrails=rails)
     selection = replace(selection, removed={node: await _evicted(context, node) for node in nodes})
-    if nodes and (reason := guardrails.refusal(wanted, selection)):
+    if nodes and (reason := guardrails.refusal(requested, selection)):
         raise Refusal(reason, where=context.name)
 
 
@@ -38,5 +38,5 @@ async def _evicted(context: EnvironmentContext, node: Target) -> Sequence[Target
     try:
         return await removed_by(await context.api(node.cluster.cluster)(), "drain", node, {})
     except Trouble as trouble:
-        what = f"the guardrails cannot be checked for the pods on {node.name}: {trouble.what}"
-        raise Refusal(what, where=trouble.where, fix=trouble.fix) from None
+        message = f"the guardrails cannot be checked for the pods on {node.name}: {trouble.what}"
+        raise Refusal(message, where=trouble.where, fix=trouble.fix) from None

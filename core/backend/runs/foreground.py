@@ -10,7 +10,7 @@ from core.api.home.foreground import Outcome
 from core.api.home.printer import Printer
 from core.backend.records import Records
 from core.backend.runs.actions import action_context
-from core.backend.runs.consent import obtain_consent, only_ends_protection, refuse_removal, with_need
+from core.backend.runs.consent import obtain_consent, only_ends_protection, refuse_removal, with_requirement
 from core.backend.runs.evictions import refuse_guarded_evictions
 from core.backend.runs.outcome import outcome_of
 from core.backend.runs.removal import forget
@@ -69,21 +69,21 @@ class ForegroundRuns:
         """Deploy the draft, or the deployed document again."""
         records = self._records
         base = records.record(environment).version
-        wanted, text, draft = records.document_to_deploy(environment)
+        desired, text, draft = records.document_to_deploy(environment)
         with records.journal_entry("deploy", environment) as entry:
             try:
-                async with records.context(wanted, take_over=take_over) as context:
+                async with records.context(desired, take_over=take_over) as context:
                     await refuse_early(context)
                     run = deployment(context, text, draft, base=base)
                     return await self.execute(
                         context, run, printer, entry, await obtain_consent(records, context, consent)
                     )
             except Trouble as trouble:
-                if isinstance(trouble, NotAccepted) or draft is None or not only_ends_protection(records, wanted):
+                if isinstance(trouble, NotAccepted) or draft is None or not only_ends_protection(records, desired):
                     raise
                 # An environment that cannot be deployed any more must not stay protected for ever.
-                run = failed_deployment(records.store, wanted, draft, trouble)
-                return await self._follow(run, printer, entry, consent, simulated=wanted.provider.SIMULATED)
+                run = failed_deployment(records.store, desired, draft, trouble)
+                return await self._follow(run, printer, entry, consent, simulated=desired.provider.SIMULATED)
 
     async def act(
         self, environment: str, component: str, name: str, printer: Printer, consent: Consent = CONSENT_NOT_REQUIRED
@@ -115,7 +115,7 @@ class ForegroundRuns:
         return live_action(context, record, holder.name, application, name)
 
     def _withdraw_replacement(self, environment: str, place: str) -> None:
-        """Let a machine stay that could not be replaced; if it is gone already, the next run puts another one there."""
+        """Keep a machine that could not be replaced; if it is gone already, the next run creates another."""
         store, (cluster, _, name) = self._records.store, place.partition("/")
         machine = store.machines.get(environment, name)
         if machine is not None and is_replacement_pending(store, machine):
@@ -124,16 +124,16 @@ class ForegroundRuns:
     async def destroy(self, environment: str, printer: Printer) -> Outcome:
         """Remove the environment: machines first, its record last."""
         record = self._records.record(environment)
-        shown = self._records.current_document(record)
-        if shown is None:
+        document = self._records.current_document(record)
+        if document is None:
             raise Refusal("the environment has no document: use `gondolier abandon`", where=environment)
         check = partial(refuse_removal, self._records, environment, "destroy")
         with self._records.journal_entry("destroy", environment) as entry:
             check()
-            async with self._records.context(shown, removing=True) as context:
+            async with self._records.context(document, removing=True) as context:
                 await refuse_destruction(context)
-                text = record.document or dump(shown)
-                # The environment's name, typed or given with --yes, stands for all that is lost with it.
+                text = record.document or dump(document)
+                # The environment's name, typed or given with --yes, accepts all that is lost with it.
                 run = destruction(context, text, check)
                 outcome = await self._follow(
                     run, printer, entry, CONSENT_NOT_REQUIRED, simulated=context.cloud.simulated
@@ -154,24 +154,24 @@ class ForegroundRuns:
 
         On a terminal and in a protected environment, it loses nothing but what `consent` names.
         """
-        consent = with_need(self._records, context.name, consent)
+        consent = with_requirement(self._records, context.name, consent)
         return await self._follow(run, printer, entry, consent, simulated=context.cloud.simulated)
 
     async def _follow(
         self, run: Run, printer: Printer, entry: OpenEntry, consent: Consent, *, simulated: bool
     ) -> Outcome:
-        read = True
+        is_printing = True
 
-        def told(event: object) -> None:
-            nonlocal read
-            if read and isinstance(event, StepReported):
+        def print_line(event: object) -> None:
+            nonlocal is_printing
+            if is_printing and isinstance(event, StepReported):
                 try:
                     printer.line(event.component, event.target, event.level, event.text)
                 except OSError:
                     # The reader is gone or the disk is full: the run continues, and its report is in the database.
-                    read = False
+                    is_printing = False
 
-        run.bus.listen(told)
+        run.bus.listen(print_line)
         self._run = run
         try:
             outcome = outcome_of(await run.execute(consent), simulated=simulated)

@@ -13,14 +13,16 @@ from core.support.redact import redact
 
 def plan_steps(planned: Iterable[PlannedStep], durations: Mapping[str, float]) -> tuple[PlanStep, ...]:
     """The steps that would do something, or could not be probed; `durations` are seconds of a phase in former runs."""
-    return tuple(_step(each, durations.get(each.step.phase)) for each in planned if each.changes or each.trouble)
+    return tuple(
+        _step(probed, durations.get(probed.step.phase)) for probed in planned if probed.changes or probed.trouble
+    )
 
 
 def _step(planned: PlannedStep, seconds: float | None) -> PlanStep:
     step = planned.step
     changes = tuple(_change(change) for change in planned.changes)
-    known = (step.id, step.component, step.target, step.phase, step.title)
-    return PlanStep(*known, planned.trouble, changes, seconds, planned.advice, planned.losses)
+    identity = (step.id, step.component, step.target, step.phase, step.title)
+    return PlanStep(*identity, planned.trouble, changes, seconds, planned.advice, planned.losses)
 
 
 def _change(change: Change) -> PlanChange:

@@ -62,7 +62,7 @@ def _risks(steps: Sequence[PlanStep], quorums: Sequence[Quorum], deployed: Envir
     yield from (text for step in steps for text in step.advice)
     unseen = [step.id for step in steps if step.trouble]
     if unseen:
-        yield f"{_counted(len(unseen), 'step')} could not be looked at: the plan may be longer, and lose more"
+        yield f"{_counted(len(unseen), 'step')} could not be probed: the plan may be longer, and lose more"
 
 
 def _counted(number: int, noun: str) -> str:

@@ -19,7 +19,7 @@ def recorded_run(store: Store, deployment: Deployment) -> RunRecord:
     entries: dict[str, list[JournalEntry]] = {}
     for entry in store.journal.of(deployment.id):
         entries.setdefault(entry.step, []).append(entry)
-    steps = tuple(_record(found) for found in entries.values())
+    steps = tuple(_record(step_entries) for step_entries in entries.values())
     return RunRecord(deployment.number, deployment.document, steps, lines)
 
 

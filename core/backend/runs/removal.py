@@ -23,11 +23,11 @@ def removal_lines(records: Records, environment: str) -> list[str]:
         return [f"environment {environment} has pods, volume claims with data, and other objects in {place}"]
     names = [machine.name for machine in records.store.machines.list(environment)]
     machines = f"{len(names)} machines: {', '.join(names)}" if names else "no machines"
-    kept = (
+    trash_note = (
         f"its keys and snapshots stay in the trash for {RETENTION_DAYS} days; "
         "only an export or a backup keeps them longer"
     )
-    return [f"environment {environment} has {machines}", *([kept] if names else [])]
+    return [f"environment {environment} has {machines}", *([trash_note] if names else [])]
 
 
 def abandon(records: Records, environment: str) -> str:

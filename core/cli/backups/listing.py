@@ -47,11 +47,11 @@ def _row(backup: BackupFile, verify: bool) -> tuple[str, ...]:
     size, state = f"{backup.size / 1e6:.1f} MB", "failed" if backup.problem else "verified" if verify else "unverified"
     if (label := backup.label) is None:
         return str(backup.path), "?", "?", size, "?", "?", state
-    written = time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(label.time))
+    timestamp = time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(label.time))
     return (
         str(backup.path),
         label.environment,
-        written,
+        timestamp,
         size,
         ",".join(label.clusters) or "-",
         str(label.volumes),

@@ -32,7 +32,7 @@ def restore(
     passphrase_file: Path | None,
     as_json: bool,
 ) -> None:
-    """Take clusters back to the state in FILE, or make its environment again if it is gone.
+    """Restore clusters to the state in FILE, or recreate its environment if it is gone.
 
     FILE is a backup, or a snapshot that this home has taken.
     """
@@ -53,7 +53,7 @@ def restore(
 @accept_loss_option
 @json_option
 def recover(target: str, yes: bool, accepted: tuple[str, ...], as_json: bool) -> None:
-    """Start a cluster's etcd anew from what is left, after most of its members were lost for good."""
+    """Rebuild a cluster's etcd from its remaining members after it has lost its quorum."""
     environment, _, cluster = target.rstrip("/").partition("/")
     if not yes:
         lines = run(lambda backend: backend.restores.describe_recovery(environment, cluster, accepted))

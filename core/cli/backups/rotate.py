@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 @click.argument("what", type=click.Choice(("authorities", "encryption-key")))
 @json_option
 def rotate(target: str, what: str, as_json: bool) -> None:
-    """Exchange the certificate authorities, or the key that encrypts Secrets in etcd, without an outage.
+    """Replace the certificate authorities, or the key that encrypts Secrets in etcd, without an outage.
 
     Takes several deployments; if they are interrupted, the same command goes on.
     """

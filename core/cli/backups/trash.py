@@ -25,8 +25,8 @@ def trash(context: click.Context, as_json: bool) -> None:
     if as_json:
         print_json([asdict(entry) for entry in entries])
         return
-    head = ["id", "environment", "cluster", "reason", "time", "expires", "snapshots"]
-    for line in columns([head, *map(_row, entries)]) if entries else ["the trash is empty"]:
+    header = ["id", "environment", "cluster", "reason", "time", "expires", "snapshots"]
+    for line in columns([header, *map(_row, entries)]) if entries else ["the trash is empty"]:
         say(line)
 
 
@@ -40,7 +40,7 @@ def _row(entry: TrashListing) -> list[str]:
 @trash.command()
 @click.argument("name", metavar="ID")
 def restore(name: str) -> None:
-    """Bring the entry ID back; where its machines are gone, the next deployment creates them."""
+    """Restore the entry ID; where its machines are gone, the next deployment creates them."""
     say(run(lambda backend: backend.trash.restore(name)))
 
 

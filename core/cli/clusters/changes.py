@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 @click.command()
 @click.argument("places", nargs=-1, metavar="[PLACE]…")
-@click.option("--since", default="10m", show_default=True, help="How far to look back: 90s, 10m, 2h, 7d.")
+@click.option("--since", default="10m", show_default=True, help="How far back to go: 90s, 10m, 2h, 7d.")
 @json_option
 def changes(places: tuple[str, ...], since: str, as_json: bool) -> None:
     """List what changed in clusters lately, newest first.
@@ -37,20 +37,22 @@ def changes(places: tuple[str, ...], since: str, as_json: bool) -> None:
         raise click.BadParameter(f"{since!r}: write 90s, 10m, 2h or 7d", param_hint="--since")
 
     async def work(backend: BackendApi) -> list[Timeline]:
-        known = await backend.live.clusters()
-        queries = [place_query(place, known, seconds) for place in places]
+        clusters = await backend.live.clusters()
+        queries = [place_query(place, clusters, seconds) for place in places]
         if not queries:
-            return [await backend.changes.read(await _usual(backend, known, seconds))]
+            return [await backend.changes.read(await _default_query(backend, clusters, seconds))]
         return [await _read_named(backend, query) for query in queries]
 
-    found = run(work)
-    told = sorted((change for timeline in found for change in timeline.changes), key=lambda change: -change.time)
+    timelines = run(work)
+    newest_first = sorted(
+        (change for timeline in timelines for change in timeline.changes), key=lambda change: -change.time
+    )
     if as_json:
-        print_json([_record(change) for change in told])
+        print_json([_record(change) for change in newest_first])
     else:
-        for line in columns([["when", "what", "where", "object", "who", "change"], *map(_row, told)]):
+        for line in columns([["when", "what", "where", "object", "who", "change"], *map(_row, newest_first)]):
             say(line)
-    _tell_troubles(found)
+    _report_troubles(timelines)
 
 
 async def _read_named(backend: BackendApi, query: ChangesQuery) -> Timeline:
@@ -63,36 +65,36 @@ async def _read_named(backend: BackendApi, query: ChangesQuery) -> Timeline:
     return timeline
 
 
-async def _usual(backend: BackendApi, known: Sequence[ClusterRef], seconds: float) -> ChangesQuery:
+async def _default_query(backend: BackendApi, clusters: Sequence[ClusterRef], seconds: float) -> ChangesQuery:
     """The clusters of all environments, or kubectl's current context where there are none."""
-    ours = tuple(ref for ref in known if not ref.context)
-    current = () if ours else tuple(one for one in await backend.contexts.list() if one.current)
-    if not ours and not current:
+    own_clusters = tuple(ref for ref in clusters if not ref.context)
+    current = () if own_clusters else tuple(context for context in await backend.contexts.list() if context.current)
+    if not own_clusters and not current:
         raise NotFound("there is no cluster yet", fix="deploy an environment, or name a context of your kubeconfig")
-    names = tuple(one.namespace for one in current if one.namespace)
-    return ChangesQuery(ours or tuple(one.cluster for one in current), names, seconds=seconds)
+    names = tuple(context.namespace for context in current if context.namespace)
+    return ChangesQuery(own_clusters or tuple(context.cluster for context in current), names, seconds=seconds)
 
 
-def place_query(place: str, known: Sequence[ClusterRef], seconds: float) -> ChangesQuery:
-    """The clusters and the namespace that a word of the command line names."""
+def place_query(place: str, clusters: Sequence[ClusterRef], seconds: float) -> ChangesQuery:
+    """The clusters and the namespace that an argument names."""
     if place.startswith(CONTEXT):
-        return _context_query(place.removeprefix(CONTEXT), known, seconds)
+        return _context_query(place.removeprefix(CONTEXT), clusters, seconds)
     environment, _, rest = place.rstrip("/").partition("/")
     cluster, _, namespace = rest.partition("/")
-    found = tuple(ref for ref in known if ref.environment == environment and cluster in ("", ref.cluster))
-    if not found:
-        there = ", ".join(map(str, known)) or "none"
-        raise NotFound(f"there is no deployed cluster {place}", fix=f"the clusters are: {there}")
+    matching = tuple(ref for ref in clusters if ref.environment == environment and cluster in ("", ref.cluster))
+    if not matching:
+        names = ", ".join(map(str, clusters)) or "none"
+        raise NotFound(f"there is no deployed cluster {place}", fix=f"the clusters are: {names}")
     if "/" in namespace:
         raise NotFound(f"there is no namespace {namespace}", fix="write ENVIRONMENT/CLUSTER/NAMESPACE")
-    return ChangesQuery(found, (namespace,) if namespace else (), seconds=seconds)
+    return ChangesQuery(matching, (namespace,) if namespace else (), seconds=seconds)
 
 
-def _context_query(place: str, known: Sequence[ClusterRef], seconds: float) -> ChangesQuery:
+def _context_query(place: str, clusters: Sequence[ClusterRef], seconds: float) -> ChangesQuery:
     """A context's name may contain slashes, as those of EKS do: the longest known name counts."""
     name, _, namespace = place.rpartition("/")
     for context, inside in ((place, ()), (name, (namespace,))):
-        if ClusterRef.of_context(context) in known:
+        if ClusterRef.of_context(context) in clusters:
             return ChangesQuery((ClusterRef.of_context(context),), inside, seconds=seconds)
     raise NotFound(f"there is no context {place} in the kubeconfig", fix="`kubectl config get-contexts` lists them")
 
@@ -122,9 +124,9 @@ def _row(change: Change) -> list[str]:
     return [when, change.what, where, change.subject, change.who, text]
 
 
-def _tell_troubles(found: Sequence[Timeline]) -> None:
+def _report_troubles(timelines: Sequence[Timeline]) -> None:
     """Name on standard error what could not be read; fail if no cluster answered."""
-    sources = [source for timeline in found for source in timeline.sources]
+    sources = [source for timeline in timelines for source in timeline.sources]
     for source in sources:
         if source.trouble:
             say(f"{source.cluster}: cannot read {', '.join(source.missing)}: {source.trouble}", err=True)

@@ -34,9 +34,9 @@ def compare(left: str, right: str, as_json: bool) -> None:
     places = _place(left), _place(right)
 
     async def work(backend: BackendApi) -> tuple[list[ObjectPair], list[Unread]]:
-        found = [progress async for progress in backend.comparison.namespaces(*places)]
-        pairs = [pair for progress in found for pair in progress.pairs if not pair.equal]
-        return sorted(pairs, key=_order), [unread for progress in found for unread in progress.unread]
+        updates = [progress async for progress in backend.comparison.namespaces(*places)]
+        pairs = [pair for progress in updates for pair in progress.pairs if not pair.equal]
+        return sorted(pairs, key=_order), [unread for progress in updates for unread in progress.unread]
 
     pairs, unread = run(work)
     if as_json:
@@ -45,7 +45,7 @@ def compare(left: str, right: str, as_json: bool) -> None:
         for line in columns([["kind", "name", "result", "differences"], *(_row(pair, places) for pair in pairs)]):
             say(line)
     if unread:
-        stop(FAILED, *(f"failed: {one.kind} in {one.cluster}: {one.reason}" for one in unread))
+        stop(FAILED, *(f"failed: {failure.kind} in {failure.cluster}: {failure.reason}" for failure in unread))
     sys.exit(DIFFERENT if pairs else 0)
 
 
@@ -73,8 +73,8 @@ def _result(pair: ObjectPair) -> str:
 def _row(pair: ObjectPair, places: Sequence[NamespaceRef]) -> list[str]:
     result = {"only left": f"only in {places[0]}", "only right": f"only in {places[1]}"}.get(_result(pair), "different")
     fields = [f"{field.path}: {field.left or 'none'} → {field.right or 'none'}" for field in pair.fields]
-    more = [f"{pair.count - len(fields)} more"] if pair.count > len(fields) else []
-    return [pair.kind.kind, pair.target.name, result, ", ".join([*fields, *more])]
+    remainder = [f"{pair.count - len(fields)} more"] if pair.count > len(fields) else []
+    return [pair.kind.kind, pair.target.name, result, ", ".join([*fields, *remainder])]
 
 
 def _record(pair: ObjectPair) -> dict[str, Any]:

@@ -54,7 +54,7 @@ async def _target(backend: BackendApi, place: str, name: str) -> Target:
     kind, slash, object_name = name.partition("/")
     if name and not (slash and object_name):
         raise click.UsageError(f"{name!r}: expected KIND/NAME, for example deployment/web")
-    found = await backend.tables.kind(cluster, kind or "namespaces")
+    served_kind = await backend.tables.kind(cluster, kind or "namespaces")
     if not name:
-        return Target(cluster, found, namespace)
-    return Target(cluster, found, object_name, namespace if found.namespaced else "")
+        return Target(cluster, served_kind, namespace)
+    return Target(cluster, served_kind, object_name, namespace if served_kind.namespaced else "")

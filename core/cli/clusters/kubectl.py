@@ -19,11 +19,11 @@ from core.cli.running import REFUSED, run, split_target, stop
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
 
-_OWN_WORDS = {"ignore_unknown_options": True, "allow_interspersed_args": False}
+_PASS_THROUGH = {"ignore_unknown_options": True, "allow_interspersed_args": False}
 """Every option after the cluster belongs to the program."""
 
 
-@click.command("kubectl", context_settings=_OWN_WORDS)
+@click.command("kubectl", context_settings=_PASS_THROUGH)
 @click.argument("target", metavar="ENVIRONMENT/CLUSTER")
 @click.argument("words", metavar="ARGUMENT...", nargs=-1, type=click.UNPROCESSED)
 def kubectl(target: str, words: tuple[str, ...]) -> None:
@@ -34,7 +34,7 @@ def kubectl(target: str, words: tuple[str, ...]) -> None:
     _run_program(target, ["kubectl", *words])
 
 
-@click.command("exec", context_settings=_OWN_WORDS)
+@click.command("exec", context_settings=_PASS_THROUGH)
 @click.argument("target", metavar="ENVIRONMENT/CLUSTER")
 @click.argument("program")
 @click.argument("words", metavar="ARGUMENT...", nargs=-1, type=click.UNPROCESSED)
@@ -50,30 +50,30 @@ def exec_(target: str, program: str, words: tuple[str, ...]) -> None:
 def _run_program(target: str, words: Sequence[str]) -> None:
     """Exit with the program's status; the tunnel to the cluster is open as long as it runs."""
     environment, cluster = split_target(target)
-    found = shutil.which(words[0])
-    if found is None:
+    executable = shutil.which(words[0])
+    if executable is None:
         stop(REFUSED, f"refused: {words[0]} is not installed on this computer, or not in a directory of $PATH")
 
     async def work(backend: BackendApi) -> int:
         async with backend.kubeconfigs.file(environment, cluster) as path:
-            return await _ended([found, *words[1:]], {**os.environ, "KUBECONFIG": str(path)})
+            return await _run_attached([executable, *words[1:]], {**os.environ, "KUBECONFIG": str(path)})
 
     sys.exit(run(work))
 
 
-async def _ended(command: Sequence[str], environment: dict[str, str]) -> int:
+async def _run_attached(command: Sequence[str], environment: dict[str, str]) -> int:
     """Wait for a program that has our terminal, and pass signals on; its status as a shell reports it."""
     loop, received = asyncio.get_running_loop(), asyncio.Queue[signal.Signals]()
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         loop.add_signal_handler(number, received.put_nowait, number)
     process = await asyncio.create_subprocess_exec(*command, env=environment)
-    passing = asyncio.create_task(_pass_on(received, process))
+    passing = asyncio.create_task(_forward_signals(received, process))
     status = await process.wait()
     passing.cancel()
     return 128 - status if status < 0 else status
 
 
-async def _pass_on(received: asyncio.Queue[signal.Signals], process: asyncio.subprocess.Process) -> None:
+async def _forward_signals(received: asyncio.Queue[signal.Signals], process: asyncio.subprocess.Process) -> None:
     while True:
         number = await received.get()
         # The terminal sends Ctrl-C to the program as well.

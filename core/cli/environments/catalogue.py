@@ -30,14 +30,14 @@ def catalogue(context: click.Context, category: str | None, tag: str | None, tex
     async def work(backend: BackendApi) -> tuple[list[Entry], list[str]]:
         return backend.catalogue.entries(category, tag, text), backend.catalogue.troubles()
 
-    found, troubles = run(work)
+    entries, troubles = run(work)
     for trouble in troubles:
         say(f"left out: {trouble}", err=True)
     if as_json:
-        print_json(_plain(found))
+        print_json(_plain(entries))
         return
     rows = [["entry", "name", "category", "image", "description"]]
-    rows += [[entry.id, entry.title, entry.category, entry.image or "–", entry.description] for entry in found]
+    rows += [[entry.id, entry.title, entry.category, entry.image or "–", entry.description] for entry in entries]
     for line in columns(rows):
         say(line)
 
@@ -51,11 +51,11 @@ def show(entry: str, as_json: bool) -> None:
     async def work(backend: BackendApi) -> Entry:
         return backend.catalogue.entry(entry)
 
-    found = run(work)
+    definition = run(work)
     if as_json:
-        print_json(_plain(found))
+        print_json(_plain(definition))
         return
-    for line in _lines(found):
+    for line in _lines(definition):
         say(line)
 
 
@@ -63,23 +63,23 @@ def show(entry: str, as_json: bool) -> None:
 @click.argument("environment")
 @click.argument("entry")
 @click.option("--cluster", help="The cluster that gets a pod for it; the only one if left out.")
-@click.option("--host", help="The Docker host that it comes on.")
-@click.option("--name", help="What it is called; the entry's own id if left out.")
+@click.option("--host", help="The Docker host to add it to.")
+@click.option("--name", help="Its name; by default the entry's id.")
 @click.option("--replicas", type=click.IntRange(0, 10000), default=1, show_default=True)
 @click.option(
-    "--set", "given", multiple=True, metavar="NAME=VALUE", help="A parameter; a secret as file:PATH or env:NAME."
+    "--set", "assignments", multiple=True, metavar="NAME=VALUE", help="A parameter; a secret as file:PATH or env:NAME."
 )
-def add(environment: str, entry: str, given: tuple[str, ...], name: str | None, **where: Any) -> None:
+def add(environment: str, entry: str, assignments: tuple[str, ...], name: str | None, **where: Any) -> None:
     """Add ENTRY, and what it needs, to ENVIRONMENT's draft."""
 
     async def work(backend: BackendApi) -> str:
         from core.model.catalogue.composition import AdditionRequest
         from core.model.catalogue.parameters import parse_parameter
 
-        found = backend.catalogue.entry(entry)
-        parameters = {key: parse_parameter(found, key, value) for key, value in map(_pair, given)}
-        order = AdditionRequest(found, name or entry, parameters=parameters, **where)
-        return await backend.catalogue.add(environment, order)
+        definition = backend.catalogue.entry(entry)
+        parameters = {key: parse_parameter(definition, key, value) for key, value in map(_pair, assignments)}
+        request = AdditionRequest(definition, name or entry, parameters=parameters, **where)
+        return await backend.catalogue.add(environment, request)
 
     say(run(work))
 
@@ -91,10 +91,10 @@ def _pair(text: str) -> tuple[str, str]:
     return key, value
 
 
-def _plain(found: Any) -> Any:
+def _plain(models: Any) -> Any:
     from core.model.parsing.yaml_writer import to_plain_data
 
-    return to_plain_data(found)
+    return to_plain_data(models)
 
 
 def _lines(entry: Entry) -> Iterator[str]:
@@ -109,15 +109,15 @@ def _lines(entry: Entry) -> Iterator[str]:
     for pod in entry.pods:
         yield f"  pod       {pod.name}: {pod.replicas} of {pod.entry}"
     for name, parameter in entry.parameters.items():
-        yield f"  {name:<10}{parameter.title}: {_about(parameter)}"
+        yield f"  {name:<10}{parameter.title}: {_describe_parameter(parameter)}"
 
 
-def _about(parameter: Parameter) -> str:
+def _describe_parameter(parameter: Parameter) -> str:
     from core.model.catalogue.expansion import describe_allowed
 
-    said = describe_allowed(parameter)
+    allowed = describe_allowed(parameter)
     if parameter.entry:
-        return f"{said}; if omitted, a {parameter.entry} is added"
+        return f"{allowed}; if omitted, a {parameter.entry} is added"
     if parameter.required:
-        return f"{said} (required)"
-    return f"{said} (by default {parameter.default})" if parameter.default is not None else said
+        return f"{allowed} (required)"
+    return f"{allowed} (by default {parameter.default})" if parameter.default is not None else allowed

@@ -44,8 +44,8 @@ async def _deploy(backend: BackendApi, printer: Printer) -> Outcome:
     await _apply(backend)
     outcome = await backend.foreground.deploy(ENVIRONMENT, printer)
     if outcome.good:
-        found = await backend.environments.endpoints(ENVIRONMENT)
-        rows = [[each.application, f"{each.address}:{each.port}", each.scope] for each in found]
+        endpoints = await backend.environments.endpoints(ENVIRONMENT)
+        rows = [[endpoint.application, f"{endpoint.address}:{endpoint.port}", endpoint.scope] for endpoint in endpoints]
         for line in columns([["application", "address", "scope"], *rows]):
             say(line)
     return outcome

@@ -21,14 +21,17 @@ if TYPE_CHECKING:
 @click.argument("author", required=False)
 def drafts(environment: str, author: str | None) -> None:
     """List the drafts of ENVIRONMENT, or print the draft of AUTHOR."""
-    found = run(lambda backend: backend.documents.drafts(environment))
+    all_drafts = run(lambda backend: backend.documents.drafts(environment))
     if author is not None:
-        draft = next((one for one in found if one.author == author), None)
+        draft = next((saved for saved in all_drafts if saved.author == author), None)
         if draft is None:
             stop(NOT_FOUND, f"{author} has no draft of environment {environment}")
         print_data(draft.text)
         return
-    rows = [[one.author, f"version {one.base}", time.strftime("%F %T", time.localtime(one.updated))] for one in found]
+    rows = [
+        [saved.author, f"version {saved.base}", time.strftime("%F %T", time.localtime(saved.updated))]
+        for saved in all_drafts
+    ]
     for line in columns([["author", "made from", "when"], *rows]):
         say(line)
 

@@ -24,7 +24,11 @@ if TYPE_CHECKING:
 @click.option("--text", default="", help="Only entries with this text in them.")
 @click.option("--failed", is_flag=True, help="Only what failed.")
 @click.option(
-    "--most", type=click.IntRange(max=1_000_000), default=100, show_default=True, help="At most as many, the newest."
+    "--most",
+    type=click.IntRange(max=1_000_000),
+    default=100,
+    show_default=True,
+    help="The maximum number of entries; the newest are shown.",
 )
 @json_option
 def journal(environment: str, text: str, failed: bool, most: int, as_json: bool) -> None:
@@ -37,12 +41,12 @@ def journal(environment: str, text: str, failed: bool, most: int, as_json: bool)
             await _require_place(backend, environment)
         return await backend.journal.find(query)
 
-    found = run(work)
+    entries = run(work)
     if as_json:
-        print_json([asdict(entry) for entry in found])
+        print_json([asdict(entry) for entry in entries])
         return
-    head = ["when", "who", "action", "on", "result", "said"]
-    for line in columns([head, *(_row(entry) for entry in found)]):
+    header = ["when", "who", "action", "on", "result", "said"]
+    for line in columns([header, *(_row(entry) for entry in entries)]):
         say(line)
 
 
@@ -71,8 +75,8 @@ async def _require_place(backend: BackendApi, name: str) -> None:
 
 def _row(entry: JournalEntry) -> list[str]:
     when = datetime.fromtimestamp(entry.started).strftime("%Y-%m-%d %H:%M:%S")
-    said = (entry.error or entry.text).partition("\n")[0]
-    return [when, entry.user, entry.action, _on(entry), entry.result, said]
+    summary = (entry.error or entry.text).partition("\n")[0]
+    return [when, entry.user, entry.action, _on(entry), entry.result, summary]
 
 
 def _on(entry: JournalEntry) -> str:

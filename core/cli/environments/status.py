@@ -25,11 +25,11 @@ if TYPE_CHECKING:
 @json_option
 def environments(as_json: bool) -> None:
     """List the environments."""
-    found = run(lambda backend: backend.environments.list())
+    statuses = run(lambda backend: backend.environments.list())
     if as_json:
-        print_json([asdict(entry) for entry in found])
+        print_json([asdict(entry) for entry in statuses])
         return
-    rows = [["environment", "status", "provider"], *([e.environment, e.status, e.provider] for e in found)]
+    rows = [["environment", "status", "provider"], *([e.environment, e.status, e.provider] for e in statuses)]
     for line in columns(rows):
         say(line)
 
@@ -39,11 +39,11 @@ def environments(as_json: bool) -> None:
 @json_option
 def status(environment: str, as_json: bool) -> None:
     """Show the current status of ENVIRONMENT."""
-    found = run(lambda backend: backend.environments.status(environment))
+    current = run(lambda backend: backend.environments.status(environment))
     if as_json:
-        print_json(asdict(found))
+        print_json(asdict(current))
         return
-    for line in status_lines(found):
+    for line in status_lines(current):
         say(line)
 
 
@@ -52,12 +52,12 @@ def status(environment: str, as_json: bool) -> None:
 @json_option
 def endpoints(environment: str, as_json: bool) -> None:
     """List the addresses of ENVIRONMENT's applications."""
-    found = [asdict(endpoint) for endpoint in run(lambda backend: backend.environments.endpoints(environment))]
+    rows = [asdict(endpoint) for endpoint in run(lambda backend: backend.environments.endpoints(environment))]
     if as_json:
-        print_json(found)
+        print_json(rows)
         return
-    head = ["component", "application", "address", "port", "scope", "port_scope", "container_port", "protocol"]
-    for line in columns([head, *([str(row[name]) for name in head] for row in found)]):
+    header = ["component", "application", "address", "port", "scope", "port_scope", "container_port", "protocol"]
+    for line in columns([header, *([str(row[name]) for name in header] for row in rows)]):
         say(line)
 
 
@@ -82,9 +82,9 @@ def logs(target: str, follow: bool) -> None:
 def stats(target: str, as_json: bool) -> None:
     """Show the resource usage of a Docker host's containers."""
     environment, place = split_target(target)
-    found = run(lambda backend: backend.applications.usage(environment, place))
+    usages = run(lambda backend: backend.applications.usage(environment, place))
     if as_json:
-        print_json([asdict(usage) for usage in found])
+        print_json([asdict(usage) for usage in usages])
         return
-    for line in usage_lines(found):
+    for line in usage_lines(usages):
         say(line)

@@ -45,10 +45,10 @@ def _restarts(instance: InstanceStatus) -> str:
     return f"{instance.restarts} restarts" + ("" if last is None else f" ({age_text(last)} ago)")
 
 
-def usage_lines(found: Iterable[UsageStatus]) -> list[str]:
+def usage_lines(usages: Iterable[UsageStatus]) -> list[str]:
     """The usage of containers, one line each."""
-    head = ["application", "processors", "memory", "of", "received", "sent", "processes"]
-    return columns([head, *(_usage(usage) for usage in found)])
+    header = ["application", "processors", "memory", "of", "received", "sent", "processes"]
+    return columns([header, *(_usage(usage) for usage in usages)])
 
 
 def _usage(usage: UsageStatus) -> list[str]:

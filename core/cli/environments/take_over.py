@@ -22,7 +22,7 @@ take_over_option = click.option(
     metavar="NAME",
     multiple=True,
     help="Use this machine although it belongs to somebody else, which stops everything else on it; or this context "
-    "although it leads to another cluster.",
+    "although it points to another cluster.",
 )
 
 

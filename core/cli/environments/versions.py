@@ -24,18 +24,18 @@ def versions(context: click.Context, as_json: bool) -> None:
     """List the software versions that Gondolier knows, and those of all clusters; `update` adds newer ones."""
     if context.invoked_subcommand is not None:
         return
-    found = run(lambda backend: backend.versions.known())
+    known_versions = run(lambda backend: backend.versions.known())
     if as_json:
-        print_json(asdict(found))
+        print_json(asdict(known_versions))
         return
-    rows = found.kubernetes
+    rows = known_versions.kubernetes
     names = next(iter(rows.values()))
     for line in columns([["", *rows], *([name, *(row[name] for row in rows.values())] for name in names)]):
         say(line)
-    if found.clusters:
+    if known_versions.clusters:
         say()
-        head = ["cluster", "version", "kubernetes", "next deployment", "next minor"]
-        for line in columns([head, *map(_row, found.clusters)]):
+        header = ["cluster", "version", "kubernetes", "next deployment", "next minor"]
+        for line in columns([header, *map(_row, known_versions.clusters)]):
             say(line)
 
 
@@ -50,8 +50,8 @@ def update(source: str, digest: str) -> None:
 
     async def work(backend: BackendApi) -> None:
         content, newer = await backend.versions.read(source)
-        for one in newer:
-            say(f"Kubernetes {one.minor}: {one.component} {one.before} → {one.after}")
+        for version in newer:
+            say(f"Kubernetes {version.minor}: {version.component} {version.before} → {version.after}")
         if newer:
             await backend.versions.accept(content, digest)
         say("clusters get these versions with their next deployment" if newer else "nothing newer in this table")

@@ -31,17 +31,17 @@ def k9s(directory: Path | None) -> None:
     """
     import tomlkit
 
-    found = directory or _directory()
-    aliases = {name: _view(str(to)) for name, to in _section(found / "aliases.yaml", "aliases").items()}
+    folder = directory or _directory()
+    aliases = {name: _view(str(to)) for name, to in _section(folder / "aliases.yaml", "aliases").items()}
     commands = [
-        *_hotkeys(_section(found / "hotkeys.yaml", "hotKeys")),
-        *_plugins(_section(found / "plugins.yaml", "plugins")),
+        *_hotkeys(_section(folder / "hotkeys.yaml", "hotKeys")),
+        *_plugins(_section(folder / "plugins.yaml", "plugins")),
     ]
-    if _section(found / "config.yaml", "k9s").get("readOnly"):
+    if _section(folder / "config.yaml", "k9s").get("readOnly"):
         # Appended to a file, the setting would land in its last table, and nobody would see a comment.
         say('k9s is read-only: for the same here, put read_only = ["*"] in the first line of the settings', err=True)
     if not aliases and not commands:
-        stop(FAILED, f"there are no aliases, hotkeys or plug-ins of k9s in {found}")
+        stop(FAILED, f"there are no aliases, hotkeys or plug-ins of k9s in {folder}")
     print_data(tomlkit.dumps({"aliases": aliases, "commands": commands}))
 
 
@@ -57,12 +57,12 @@ def _section(file: Path, name: str) -> Entry:
     import yaml
 
     try:
-        found = yaml.safe_load(file.read_text(encoding="utf-8"))
+        content = yaml.safe_load(file.read_text(encoding="utf-8"))
     except FileNotFoundError:
         return {}
     except (OSError, ValueError, yaml.YAMLError) as error:
         stop(FAILED, f"{file} cannot be read: {error}")
-    section = found.get(name) if isinstance(found, dict) else None
+    section = content.get(name) if isinstance(content, dict) else None
     return section if isinstance(section, dict) else {}
 
 
@@ -74,8 +74,8 @@ def _view(command: str) -> str:
     return f"{resource}.{group}{space}{rest}" if group else f"{resource}{space}{rest}"
 
 
-def _hotkeys(found: Entry) -> Iterator[Entry]:
-    for name, entry in found.items():
+def _hotkeys(hotkeys: Entry) -> Iterator[Entry]:
+    for name, entry in hotkeys.items():
         title, command = str(entry.get("description") or name), str(entry.get("command") or "")
         if "$" in command:
             _skip(name, "its command has variables")
@@ -83,11 +83,11 @@ def _hotkeys(found: Entry) -> Iterator[Entry]:
             yield {"key": _key(str(entry.get("shortCut"))), "title": title, "view": _view(command)}
 
 
-def _plugins(found: Entry) -> Iterator[Entry]:
-    for name, entry in found.items():
+def _plugins(plugins: Entry) -> Iterator[Entry]:
+    for name, entry in plugins.items():
         words = [str(entry.get("command")), *map(str, entry.get("args") or ())]
-        if other := next(filter(None, map(_OTHERS.search, words)), None):
-            _skip(name, f"it uses {other[0]}, which commands do not get here")
+        if unsupported := next(filter(None, map(_OTHERS.search, words)), None):
+            _skip(name, f"it uses {unsupported[0]}, which commands do not get here")
             continue
         try:
             run = command_line(words)
@@ -101,8 +101,8 @@ def _plugins(found: Entry) -> Iterator[Entry]:
 
 def _guards(plugin: Entry) -> Entry:
     """With inputs, a plug-in asks by default (derailed/k9s, internal/config/plugin.go, `ShouldConfirm`)."""
-    wanted = {"confirm": plugin.get("confirm", plugin.get("inputs")), "dangerous": plugin.get("dangerous")}
-    return {name: True for name, value in wanted.items() if value}
+    flags = {"confirm": plugin.get("confirm", plugin.get("inputs")), "dangerous": plugin.get("dangerous")}
+    return {name: True for name, value in flags.items() if value}
 
 
 def _skip(name: str, reason: str) -> None:

@@ -39,7 +39,7 @@ def command_line(words: Sequence[str]) -> str:
     """The words as a line for the shell, in which only k9s' variables are replaced.
 
     Raises:
-        ValueError: a variable stands where no shell would replace it.
+        ValueError: a variable is where no shell would expand it.
     """
     script = _script_index(words)
     parts = [shlex.quote(_expanding(word)) if at == script else _word(word) for at, word in enumerate(words)]

@@ -46,49 +46,57 @@ def orphans_(
     from core.model.schema.providers import OpenStack
 
     providers = [OpenStack(cloud=cloud, region=region, project=project) for cloud in clouds]
-    found = [one for one in run(lambda backend: backend.orphans.find(providers)) if not ids or one.id in ids]
+    orphans = [orphan for orphan in run(lambda backend: backend.orphans.find(providers)) if not ids or orphan.id in ids]
     if as_json:
-        print_json([_shown(one) for one in found])
+        print_json([_as_json(orphan) for orphan in orphans])
     else:
-        for line in _lines(found):
+        for line in _lines(orphans):
             say(line)
-    going = [one for one in found if one.ours or one.id in ids]
-    if not remove or not going:
+    to_remove = [orphan for orphan in orphans if orphan.ours or orphan.id in ids]
+    if not remove or not to_remove:
         return
-    if not yes and not _confirmed(going):
+    if not yes and not _confirmed(to_remove):
         stop(REFUSED, "refused: nothing was removed")
-    run(lambda backend: backend.orphans.remove(going, lambda text, level="info": say(text, err=True)))
+    run(lambda backend: backend.orphans.remove(to_remove, lambda text, level="info": say(text, err=True)))
 
 
-def _confirmed(going: Sequence[Orphan]) -> bool:
+def _confirmed(orphans: Sequence[Orphan]) -> bool:
     """Whether the user wants them removed: on a terminal, each environment's name must be typed."""
-    names = ", ".join(f"{one.environment} ({one.id}, {len(one.objects)} objects)" for one in going)
+    names = ", ".join(f"{orphan.environment} ({orphan.id}, {len(orphan.objects)} objects)" for orphan in orphans)
     if not at_terminal():
         return confirm(f"Remove {names}?")
     say(f"This removes {names} for good, with the data on their machines.", err=True)
-    environments = dict.fromkeys(one.environment for one in going)
+    environments = dict.fromkeys(orphan.environment for orphan in orphans)
     return all(prompt(f"Type {name} to remove it") == name for name in environments)
 
 
-def _shown(one: Orphan) -> dict[str, object]:
-    return {key: value for key, value in asdict(one).items() if key != "provider"}
+def _as_json(orphan: Orphan) -> dict[str, object]:
+    return {key: value for key, value in asdict(orphan).items() if key != "provider"}
 
 
-def _lines(found: Sequence[Orphan]) -> list[str]:
-    if not found:
+def _lines(orphans: Sequence[Orphan]) -> list[str]:
+    if not orphans:
         return ["no orphans found"]
-    head = ["cloud", "environment", "id", "made from", "objects"]
+    header = ["cloud", "environment", "id", "made from", "objects"]
     rows = [
-        [one.cloud, one.environment, one.id, "this home" if one.ours else "another home", str(len(one.objects))]
-        for one in found
+        [
+            orphan.cloud,
+            orphan.environment,
+            orphan.id,
+            "this home" if orphan.ours else "another home",
+            str(len(orphan.objects)),
+        ]
+        for orphan in orphans
     ]
-    details = [f"  {one.id}  {words}" for one in found for words in one.objects]
-    return [*columns([head, *rows]), *details]
+    details = [f"  {orphan.id}  {description}" for orphan in orphans for description in orphan.objects]
+    return [*columns([header, *rows]), *details]
 
 
 @click.command()
 @click.argument("directory", type=click.Path(file_okay=False, path_type=Path))
-@click.option("--version", "minors", multiple=True, type=click.Choice(VERSIONS), help="Kubernetes minors; all of them.")
+@click.option(
+    "--version", "minors", multiple=True, type=click.Choice(VERSIONS), help="Kubernetes minor versions; by default all."
+)
 @click.option("--arch", default="x86_64", type=click.Choice(["x86_64", "aarch64"]), show_default=True)
 @click.option("--system", default="debian-12", type=click.Choice(list(DISTRIBUTIONS)), show_default=True)
 @click.option("--build", is_flag=True, help=f"Build the image now; needs {BUILDER} of diskimage-builder.")
@@ -96,17 +104,17 @@ def image(directory: Path, minors: Sequence[str], *, arch: str, system: str, bui
     """Write to DIRECTORY the files from which diskimage-builder builds a cloud image that includes Kubernetes."""
     if build and shutil.which(BUILDER) is None:
         stop(REFUSED, f"refused: {BUILDER} is not installed – pip install diskimage-builder, or leave out --build")
-    baked = run(lambda backend: backend.artifacts.image(directory, minors or VERSIONS, arch, system))
-    say(f"{directory}: {len(baked.artifacts)} artifacts baked, {', '.join(baked.artifacts)}")
+    image_build = run(lambda backend: backend.artifacts.image(directory, minors or VERSIONS, arch, system))
+    say(f"{directory}: {len(image_build.artifacts)} artifacts baked, {', '.join(image_build.artifacts)}")
     if not build:
-        say(f"build the image with: {baked.command}")
+        say(f"build the image with: {image_build.command}")
         return
-    done = asyncio.run(_built(directory))
-    if done:
-        stop(done, f"failed: {BUILDER} ended with {done}")
+    exit_code = asyncio.run(_build(directory))
+    if exit_code:
+        stop(exit_code, f"failed: {BUILDER} ended with {exit_code}")
     say(f"{directory / f'gondolier-{system}.qcow2'} is ready: openstack image create --file …")
 
 
-async def _built(directory: Path) -> int:
-    done = await asyncio.to_thread(subprocess.run, ["sh", str(directory / "build.sh")], check=False)
-    return done.returncode
+async def _build(directory: Path) -> int:
+    completed = await asyncio.to_thread(subprocess.run, ["sh", str(directory / "build.sh")], check=False)
+    return completed.returncode

@@ -59,38 +59,38 @@ def _run(work: Awaitable[Result]) -> Result:
 @json_option
 def status(as_json: bool) -> None:
     """Show whether the simulator runs, and its machines; does not start it."""
-    census = _run(_client().status())
+    state = _run(_client().status())
     if as_json:
-        print_json({"running": census is not None, **(msgspec.to_builtins(census) if census else {})})
+        print_json({"running": state is not None, **(msgspec.to_builtins(state) if state else {})})
         return
-    for line in _census_lines(census) if census else ["the simulator is not running"]:
+    for line in _status_lines(state) if state else ["the simulator is not running"]:
         say(line)
 
 
-def _census_lines(census: SimulatorStatus) -> list[str]:
-    limit = f"stops after {census.idle_limit:.0f} s unused" if census.idle_limit else "never stops by itself"
-    machines = ", ".join(f"{name} {count}" for name, count in census.machines.items()) or "none"
+def _status_lines(state: SimulatorStatus) -> list[str]:
+    limit = f"stops after {state.idle_limit:.0f} s unused" if state.idle_limit else "never stops by itself"
+    machines = ", ".join(f"{name} {count}" for name, count in state.machines.items()) or "none"
     return [
-        f"process      {census.process}, up for {census.uptime:.0f} s, {limit}",
-        f"network      {census.network}",
-        f"pace         {census.pace:g}",
+        f"process      {state.process}, up for {state.uptime:.0f} s, {limit}",
+        f"network      {state.network}",
+        f"pace         {state.pace:g}",
         f"machines     {machines}",
-        f"connections  {census.connections}",
-        f"memory       {census.memory / 1024**2:.0f} MiB",
-        f"faults       {census.faults}",
+        f"connections  {state.connections}",
+        f"memory       {state.memory / 1024**2:.0f} MiB",
+        f"faults       {state.faults}",
     ]
 
 
 @simulator.command()
 @click.option("--idle", type=click.FloatRange(min=0), help="Seconds unused after which it stops, 0: never.")
-@click.option("--pace", type=click.FloatRange(min=0.1), help="How many times as long things take; it is kept.")
+@click.option("--pace", type=click.FloatRange(min=0.1), help="The factor by which everything is slower; it is saved.")
 def start(idle: float | None, pace: float | None) -> None:
     """Start the simulator; a running one takes these settings."""
-    for line in _census_lines(_run(_started(idle, pace))):
+    for line in _status_lines(_run(_start(idle, pace))):
         say(line)
 
 
-async def _started(idle: float | None, pace: float | None) -> SimulatorStatus:
+async def _start(idle: float | None, pace: float | None) -> SimulatorStatus:
     client = _client()
     await client.request("adjust", type(None), idle=idle, pace=pace)
     return await client.start()
@@ -127,12 +127,12 @@ def kinds(as_json: bool) -> None:
 
 
 def _kind_row(kind: FaultKind) -> list[str]:
-    takes = " ".join(f"{name}={_said(value)}" for name, value in kind.takes.items())
+    takes = " ".join(f"{name}={_format_value(value)}" for name, value in kind.takes.items())
     times = {None: "", 1: "; once"}.get(kind.count, f"; {kind.count} times")
     return [kind.name, "/".join(kind.scopes), takes, f"{kind.sentence}{times}"]
 
 
-def _said(value: Value) -> str:
+def _format_value(value: Value) -> str:
     return f"{value:g}" if isinstance(value, float | int) else value
 
 
@@ -140,11 +140,11 @@ def _said(value: Value) -> str:
 @json_option
 def faults(as_json: bool) -> None:
     """List the faults that are active."""
-    found = _run(_active())
+    active = _run(_active())
     if as_json:
-        print_json(found)
+        print_json(active)
         return
-    for line in columns([["number", "kind", "strikes", "with", "left"], *(_fault_row(fault) for fault in found)]):
+    for line in columns([["number", "kind", "strikes", "with", "left"], *(_fault_row(fault) for fault in active)]):
         say(line)
 
 
@@ -153,19 +153,19 @@ async def _active() -> list[dict[str, Any]]:
 
 
 def _fault_row(fault: dict[str, Any]) -> list[str]:
-    aim = "/".join(part for part in (fault["environment"], fault["machine"], fault["pod"]) if part)
-    given = " ".join(f"{name}={_said(value)}" for name, value in fault["parameters"].items())
+    target = "/".join(part for part in (fault["environment"], fault["machine"], fault["pod"]) if part)
+    parameters = " ".join(f"{name}={_format_value(value)}" for name, value in fault["parameters"].items())
     times = "" if fault["left"] is None else f"{fault['left']} times"
     seconds = "" if fault["until"] is None else f"{max(0.0, fault['until'] - time.time()):.0f} s"
-    return [str(fault["id"]), fault["kind"], aim, given, " ".join(part for part in (times, seconds) if part)]
+    return [str(fault["id"]), fault["kind"], target, parameters, " ".join(part for part in (times, seconds) if part)]
 
 
 @simulator.command()
 @click.argument("kind", type=click.Choice(list(KINDS)), metavar="KIND")
 @click.argument("target", metavar="ENVIRONMENT[/MACHINE]")
 @click.argument("parameters", metavar="[NAME=VALUE]...", nargs=-1)
-@click.option("--pod", default="", help="The beginning of the names of the pods that it strikes.")
-@click.option("--count", type=click.IntRange(min=1), help="How many times it strikes.")
+@click.option("--pod", default="", help="The name prefix of the affected pods.")
+@click.option("--count", type=click.IntRange(min=1), help="How many times it occurs.")
 @click.option("--for", "duration", type=click.FloatRange(min=0, min_open=True), help="Seconds until the fault ends.")
 def inject(
     kind: str, target: str, parameters: tuple[str, ...], *, pod: str, count: int | None, duration: float | None
@@ -174,29 +174,29 @@ def inject(
 
     The command `kinds` lists every KIND with what it takes.
     """
-    environment, machine = _aim(target)
-    given = {name: _value(KINDS[kind], name, text) for name, text in map(_pair, parameters)}
+    environment, machine = _parse_target(target)
+    values = {name: _value(KINDS[kind], name, text) for name, text in map(_pair, parameters)}
     limits = {"count": count, "duration": duration}
-    number, there = _run(_injected(environment, machine, kind=kind, parameters=given, pod=pod, **limits))
+    number, exists = _run(_inject(environment, machine, kind=kind, parameters=values, pod=pod, **limits))
     say(f"fault {number}: {KINDS[kind].sentence}")
-    if not there:
+    if not exists:
         say(f"{target} does not exist yet: the fault takes effect when it does")
 
 
-def _aim(target: str) -> tuple[str, str]:
+def _parse_target(target: str) -> tuple[str, str]:
     environment, slash, machine = target.partition("/")
     if not environment or "/" in machine or bool(slash) != bool(machine):
         raise click.UsageError(f"{target!r}: expected ENVIRONMENT or ENVIRONMENT/MACHINE")
     return environment, machine
 
 
-async def _injected(environment: str, machine: str, **given: Any) -> tuple[int, bool]:
+async def _inject(environment: str, machine: str, **options: Any) -> tuple[int, bool]:
     """The number of the new fault, and whether its target exists."""
     client = _client()
     # Asked before: a machine that vanishes is not there afterwards.
     machines = await client.request("machines", list[MachineStatus], environment=environment)
-    fault = await client.request("inject", dict[str, Any], environment=environment, machine=machine, **given)
-    return fault["id"], any(machine in ("", seen.name) for seen in machines)
+    fault = await client.request("inject", dict[str, Any], environment=environment, machine=machine, **options)
+    return fault["id"], any(machine in ("", status.name) for status in machines)
 
 
 def _pair(text: str) -> tuple[str, str]:
@@ -246,5 +246,5 @@ def load(target: str, nodes: int, pods: int, *, updates: float, ends: bool) -> N
     if ends:
         say(f"{_run(_client().request('unload', int, **about))} nodes removed, with their pods")
         return
-    made = _run(_client().request("load", int, nodes=nodes, pods=pods, rate=updates, **about))
-    say(f"{made} pods on {nodes} nodes, {updates:g} changes a second")
+    created = _run(_client().request("load", int, nodes=nodes, pods=pods, rate=updates, **about))
+    say(f"{created} pods on {nodes} nodes, {updates:g} changes a second")

@@ -1,4 +1,4 @@
-"""Changes as they are kept on disk, and those that our own journal tells."""
+"""Changes as they are kept on disk, and those from the journal of operations."""
 
 from __future__ import annotations
 
@@ -33,10 +33,10 @@ _DECODER = msgspec.json.Decoder(Change)
 def packed(change: Change) -> tuple[str, float, bytes]:
     """A change as the memory keeps it: key, time and content.
 
-    The last words of a container and the messages of events may contain secrets, which are hidden.
+    The last output of a container and the messages of events may contain secrets, which are hidden.
     """
-    kept = replace(change, text=redact(change.text), details=tuple(map(redact, change.details)))
-    return change.key, change.time, msgspec.json.encode(kept)
+    redacted = replace(change, text=redact(change.text), details=tuple(map(redact, change.details)))
+    return change.key, change.time, msgspec.json.encode(redacted)
 
 
 def unpacked(bodies: Iterable[bytes]) -> Iterator[Change]:
@@ -48,24 +48,26 @@ def unpacked(bodies: Iterable[bytes]) -> Iterator[Change]:
             continue
 
 
-def packed_specs(found: Mapping[str, SeenSpec], now: float) -> list[StoredSpec]:
+def packed_specs(specs: Mapping[str, SeenSpec], now: float) -> list[StoredSpec]:
     """Specifications by uid as the memory keeps them."""
-    return [StoredSpec(uid, one.subject, one.generation, now, zlib.compress(one.spec)) for uid, one in found.items()]
+    return [
+        StoredSpec(uid, spec.subject, spec.generation, now, zlib.compress(spec.spec)) for uid, spec in specs.items()
+    ]
 
 
-def seen_specs(found: Iterable[StoredSpec]) -> dict[str, SeenSpec]:
+def seen_specs(specs: Iterable[StoredSpec]) -> dict[str, SeenSpec]:
     """Specifications from the memory, by uid."""
-    return {one.uid: _seen(one) for one in found}
+    return {spec.uid: _seen(spec) for spec in specs}
 
 
-def seen_versions(found: Iterable[StoredSpec]) -> dict[SeenSpec, float]:
+def seen_versions(specs: Iterable[StoredSpec]) -> dict[SeenSpec, float]:
     """All kept specifications of one object with the times when they were seen, newest first."""
-    return {_seen(one): one.time for one in found}
+    return {_seen(spec): spec.time for spec in specs}
 
 
-def _seen(one: StoredSpec) -> SeenSpec:
+def _seen(stored: StoredSpec) -> SeenSpec:
     # The release that kept it may have hidden less, which would look like a change.
-    return SeenSpec(one.subject, one.generation, hide_in_spec(zlib.decompress(one.body)))
+    return SeenSpec(stored.subject, stored.generation, hide_in_spec(zlib.decompress(stored.body)))
 
 
 def journal_changes(ref: ClusterRef, records: Iterable[JournalEntry]) -> Iterator[Change]:
@@ -90,8 +92,8 @@ def journal_changes(ref: ClusterRef, records: Iterable[JournalEntry]) -> Iterato
 
 
 def _text(record: JournalEntry) -> str:
-    said = (record.error or record.text).partition("\n")[0]
-    return f"{record.action}: {said}" if said else record.action
+    summary = (record.error or record.text).partition("\n")[0]
+    return f"{record.action}: {summary}" if summary else record.action
 
 
 def _changes(name: str) -> bool:
@@ -104,7 +106,7 @@ def _changes(name: str) -> bool:
 
 def _target(ref: ClusterRef, subject: str) -> Target | None:
     """The object that a text such as "Deployment default/web" names, None if it is none of a cluster."""
-    word, _, place = subject.partition(" ")
-    kind = known_kind(word) if place else None
+    kind_name, _, place = subject.partition(" ")
+    kind = known_kind(kind_name) if place else None
     namespace, _, name = place.rpartition("/")
     return Target(ref, kind, name, namespace) if kind else None

@@ -58,7 +58,7 @@ class ChangeSession:
     def start(self) -> None:
         """Begin to read."""
         work = [self._follow(feed) for feed in self._feeds.values()]
-        self._tasks = [asyncio.create_task(one) for one in (self._follow_journal(), *work, self._save_often())]
+        self._tasks = [asyncio.create_task(job) for job in (self._follow_journal(), *work, self._save_often())]
 
     async def aclose(self) -> None:
         """Stop reading, and keep what was found."""
@@ -70,28 +70,28 @@ class ChangeSession:
     async def timeline(self) -> Timeline:
         """Everything that is known now."""
         oldest = self._clock() - self._query.seconds
-        found = [change for feed in self._feeds.values() for change in feed.changes()]
-        found += [change for change in self._journal_changes if self._is_asked(change)]
+        unmerged = [change for feed in self._feeds.values() for change in feed.changes()]
+        unmerged += [change for change in self._journal_changes if self._matches_query(change)]
         sources = tuple(feed.source for feed in self._feeds.values())
         # In a thread, so that thousands of changes do not delay keys.
-        changes = await asyncio.to_thread(merge, [change for change in found if change.time >= oldest])
+        changes = await asyncio.to_thread(merge, [change for change in unmerged if change.time >= oldest])
         return Timeline(tuple(changes), sources)
 
-    def _is_asked(self, change: Change) -> bool:
+    def _matches_query(self, change: Change) -> bool:
         """Whether an entry of the journal belongs to the query, as far as it names an object."""
-        asked, target = self._query, change.target
-        if asked.target is not None:
+        query, target = self._query, change.target
+        if query.target is not None:
             return target is not None and (target.kind, target.namespace, target.name) == (
-                asked.target.kind,
-                asked.target.namespace,
-                asked.target.name,
+                query.target.kind,
+                query.target.namespace,
+                query.target.name,
             )
-        return not asked.namespaces or (target is not None and target.namespace in asked.namespaces)
+        return not query.namespaces or (target is not None and target.namespace in query.namespaces)
 
     async def _follow(self, feed: ClusterFeed) -> None:
         """Show what earlier sessions saw, then read the cluster and stay connected."""
         try:
-            changes, specs = await asyncio.to_thread(self._remembered, feed.ref)
+            changes, specs = await asyncio.to_thread(self._load_history, feed.ref)
             feed.remember(changes, specs)
         except Trouble as error:
             feed.note("memory", str(error))
@@ -105,7 +105,7 @@ class ChangeSession:
                 pause = _RETRY_SECONDS
             await asyncio.sleep(pause)
 
-    def _remembered(self, ref: ClusterRef) -> tuple[list[Change], Mapping[str, SeenSpec]]:
+    def _load_history(self, ref: ClusterRef) -> tuple[list[Change], Mapping[str, SeenSpec]]:
         changes = list(unpacked(self._memory.changes(str(ref), self._since)))
         return changes, seen_specs(self._memory.newest_specs(str(ref)))
 
@@ -144,6 +144,6 @@ class ChangeSession:
                     feed.note("memory", str(error))
 
     def _write(self, ref: ClusterRef, changes: list[Change], specs: Mapping[str, SeenSpec | None]) -> None:
-        kept = {uid: spec for uid, spec in specs.items() if spec is not None}
-        deleted = specs.keys() - kept.keys()
-        self._memory.add(str(ref), map(packed, changes), packed_specs(kept, self._clock()), deleted)
+        existing = {uid: spec for uid, spec in specs.items() if spec is not None}
+        deleted = specs.keys() - existing.keys()
+        self._memory.add(str(ref), map(packed, changes), packed_specs(existing, self._clock()), deleted)

@@ -21,7 +21,7 @@ Noted = tuple[float, ClusterRef, Kind, Any, Any]
 """The time, the cluster, the kind, and the object before and after; None if it was deleted."""
 
 
-class TableWitness:
+class TableRecorder:
     """Notes changes at once, and interprets and stores them later in a thread."""
 
     def __init__(self, home: Path) -> None:
@@ -30,8 +30,8 @@ class TableWitness:
         self._saving: asyncio.Task[None] | None = None
 
     def note(self, cluster: ClusterRef, kind: Kind, before: Any, after: Any) -> None:
-        """Note a change of an object if it tells something."""
-        if not _tells(kind, before, after) or len(self._noted) >= _MOST_NOTED:
+        """Note a change of an object if a timeline would show it."""
+        if not _is_relevant(kind, before, after) or len(self._noted) >= _MOST_NOTED:
             return
         self._noted.append((time.time(), cluster, kind, before, after))
         if self._saving is None or self._saving.done():
@@ -55,7 +55,7 @@ class TableWitness:
             await asyncio.to_thread(_store, self._home, noted)
 
 
-def _tells(kind: Kind, before: Any, after: Any) -> bool:
+def _is_relevant(kind: Kind, before: Any, after: Any) -> bool:
     """Whether two versions of an object differ in what a timeline shows."""
     if kind.built_in == "Event":
         return False
@@ -80,9 +80,9 @@ def _store(home: Path, noted: list[Noted]) -> None:
 
     memory = ChangeHistory(home)
     try:
-        for cluster in {one[1] for one in noted}:
-            found = [change for one in noted if one[1] == cluster for change in row_changes(*one)]
-            memory.add(str(cluster), map(packed, found))
+        for cluster in {note[1] for note in noted}:
+            changes = [change for note in noted if note[1] == cluster for change in row_changes(*note)]
+            memory.add(str(cluster), map(packed, changes))
     except Trouble:
         # The timeline reports a file that cannot be used; tables work without it.
         return

@@ -48,10 +48,10 @@ class Changes:
 
     async def read(self, query: ChangesQuery) -> Timeline:
         async with self._session(query, once=True) as session:
-            while not (found := await session.timeline()).complete:
+            while not (timeline := await session.timeline()).complete:
                 await session.changed.wait()
                 session.changed.clear()
-            return found
+            return timeline
 
     async def versions(self, target: Target) -> Sequence[Version]:
         cluster = (await client_of(self._connections, target)).cluster
@@ -61,8 +61,8 @@ class Changes:
     async def compare(self, target: Target, version: str) -> str:
         cluster = (await client_of(self._connections, target)).cluster
         present = await read_object(cluster, target)
-        seen = await self._seen(target, present["metadata"]["uid"])
-        return await compare(cluster, target, present, version, seen)
+        earlier_specs = await self._seen(target, present["metadata"]["uid"])
+        return await compare(cluster, target, present, version, earlier_specs)
 
     async def close(self) -> None:
         """Close the memory."""

@@ -104,7 +104,7 @@ class Debugging:
         # Recorded before it exists, so that it is found whenever this process ends.
         self._pods.add(DebugPod(target.cluster, namespace, name))
         try:
-            made = await cluster.create(paths.pods(namespace), manifest)
+            created = await cluster.create(paths.pods(namespace), manifest)
         except Trouble:
             self._pods.remove(name)
             raise
@@ -114,7 +114,7 @@ class Debugging:
                 POD,
                 name,
                 namespace,
-                made["metadata"]["uid"],
+                created["metadata"]["uid"],
                 container,
                 confirmed=name,
                 origin=cluster.origin,
@@ -130,9 +130,9 @@ class Debugging:
         """Delete a debug pod, if it is one, and forget it."""
         cluster = (await self._connections.client(pod.cluster)).cluster
         path = paths.pod(pod.namespace, pod.name)
-        found = await cluster.get(path)
-        if found is not None and LABELS.items() <= (found["metadata"].get("labels") or {}).items():
-            await cluster.delete(path, uid=found["metadata"]["uid"], grace=0)
+        manifest = await cluster.get(path)
+        if manifest is not None and LABELS.items() <= (manifest["metadata"].get("labels") or {}).items():
+            await cluster.delete(path, uid=manifest["metadata"]["uid"], grace=0)
         self._pods.remove(pod.name)
 
 

@@ -44,8 +44,8 @@ class DebugPods:
 
 def _left(file: Path) -> DebugPod | None:
     try:
-        found = json.loads(file.read_text(encoding="utf-8"))
-        process, pod = Process(**found["process"]), found["pod"]
+        record = json.loads(file.read_text(encoding="utf-8"))
+        process, pod = Process(**record["process"]), record["pod"]
         cluster = ClusterRef(**pod["cluster"])
     except (OSError, ValueError, KeyError, TypeError):
         # Its process was killed while it wrote the file, before the pod was created.

@@ -1,4 +1,4 @@
-"""Diagnoses of live objects: what the cluster says, the last lines of logs, and where it is ours the machine."""
+"""Diagnoses of live objects: from the cluster, the last lines of logs, and the machine if it is ours."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ _LOGS = {"instance-logs": False, "previous-logs": True}
 _LINES = 5
 _MOST_BYTES = 1 << 16
 _PAUSE = 1.0
-"""Seconds for which changes are collected before the object is looked at again."""
+"""Seconds for which changes are collected before the object is diagnosed again."""
 
 _REFRESH = 15.0
 """Seconds after which the ages in sentences are renewed though nothing changed."""
@@ -44,11 +44,11 @@ class Diagnoses:
 
     async def explain(self, target: Target) -> Diagnosis:
         cluster = (await client_of(self._connections, target)).cluster
-        found = await explain(cluster, target, datetime.now(UTC))
-        findings = [replace(finding, remedies=_possible(finding.remedies)) for finding in found.findings]
+        diagnosis = await explain(cluster, target, datetime.now(UTC))
+        findings = [replace(finding, remedies=_possible(finding.remedies)) for finding in diagnosis.findings]
         if findings:
             findings[0] = await _with_log(cluster, findings[0])
-        return await add_machine_evidence(self._nodes, replace(found, findings=tuple(findings)))
+        return await add_machine_evidence(self._nodes, replace(diagnosis, findings=tuple(findings)))
 
     async def follow(self, target: Target) -> AsyncGenerator[Diagnosis, None]:
         cluster = (await client_of(self._connections, target)).cluster
@@ -91,7 +91,7 @@ def _possible(remedies: Sequence[ActionLink]) -> tuple[ActionLink, ...]:
 
 
 async def _with_log(cluster: Cluster, finding: Finding) -> Finding:
-    """Add the last lines of the log that the finding leads to; a log that cannot be read is left out."""
+    """Add the last lines of the log that the finding links to; a log that cannot be read is left out."""
     links = [finding.link, *(evidence.link for evidence in finding.evidence)]
     link = next((link for link in links if link is not None and link.action in _LOGS), None)
     if link is None:
@@ -119,5 +119,5 @@ async def _last_lines(cluster: Cluster, link: ActionLink, container: str, previo
 def _logged(line: str, link: ActionLink) -> Evidence | None:
     """A line of a log, which begins with its time."""
     stamp, _, text = line.partition(" ")
-    shown = one_line(without_escapes(text))
-    return Evidence("log", shown, datetime.fromisoformat(stamp).timestamp(), link=link) if shown else None
+    cleaned = one_line(without_escapes(text))
+    return Evidence("log", cleaned, datetime.fromisoformat(stamp).timestamp(), link=link) if cleaned else None

@@ -55,15 +55,15 @@ class Incidents:
         namespace = target.name if target.kind.id == "namespaces" else target.namespace
         manifest, pods = await asyncio.gather(_manifest(client.cluster, target), _pods(client, target))
         listed = () if isinstance(pods, Trouble) else pods
-        known, unread = await _known_secrets(client.cluster, namespace, manifest, listed)
-        wanted = [*_parts(client, target, namespace, known, pods), *_logs(client.cluster, pods, known)]
+        secrets, unread = await _known_secrets(client.cluster, namespace, manifest, listed)
+        sections = [*_parts(client, target, namespace, secrets, pods), *_logs(client.cluster, pods, secrets)]
         if self._diagnosis is not None:
-            wanted.insert(0, ("What is wrong", partial(_reasons, self._diagnosis, target)))
-        written = await asyncio.gather(*(_written(part, known) for part in wanted))
+            sections.insert(0, ("What is wrong", partial(_reasons, self._diagnosis, target)))
+        texts = await asyncio.gather(*(_render_part(part, secrets) for part in sections))
         caveat = _UNREAD.format(unread) if unread else _HIDDEN
         moment = datetime.now(UTC).strftime("%Y-%m-%d %H:%M:%S UTC")
-        head = f"# {known.hide(str(target))}\n\nCluster {target.cluster}, {moment}.\n\n{caveat}\n"
-        return Incident(clean_text("\n".join([head, *written])), caveat, secrets_read=not unread)
+        heading = f"# {secrets.hide(str(target))}\n\nCluster {target.cluster}, {moment}.\n\n{caveat}\n"
+        return Incident(clean_text("\n".join([heading, *texts])), caveat, secrets_read=not unread)
 
 
 async def _manifest(cluster: Cluster, target: Target) -> Object:
@@ -94,12 +94,12 @@ async def _known_secrets(
 
 async def _reasons(diagnosis: DiagnosisApi, target: Target) -> Sequence[str]:
     """Why the object is not healthy: the reason in one sentence, then what was found."""
-    found = await diagnosis.explain(target)
-    return [found.reason, *(f"- {finding.text}" for finding in found.findings)]
+    explanation = await diagnosis.explain(target)
+    return [explanation.reason, *(f"- {finding.text}" for finding in explanation.findings)]
 
 
 def _parts(
-    client: ClusterClient, target: Target, namespace: str, known: KnownSecrets, pods: Sequence[PodRow] | Trouble
+    client: ClusterClient, target: Target, namespace: str, secrets: KnownSecrets, pods: Sequence[PodRow] | Trouble
 ) -> list[Part]:
     cluster = client.cluster
     listed = pods if not isinstance(pods, Trouble) else ()
@@ -113,7 +113,7 @@ def _parts(
     async def hidden() -> Object:
         manifest = await read_object(cluster, target)
         manifest["metadata"].pop("managedFields", None)
-        return await asyncio.to_thread(hide_secrets, manifest, known=known)
+        return await asyncio.to_thread(hide_secrets, manifest, known=secrets)
 
     async def described() -> Sequence[str]:
         return description(await hidden())
@@ -123,7 +123,7 @@ def _parts(
 
     async def related() -> Sequence[str]:
         above, below = await owners(cluster, target, client.kinds), await used_by(cluster, target)
-        return [*(f"owned by {one}" for one in above), *map(str, below)] or ["none"]
+        return [*(f"owned by {owner}" for owner in above), *map(str, below)] or ["none"]
 
     found: list[Part] = [
         ("Pods", pod_lines),
@@ -133,48 +133,48 @@ def _parts(
     return [*found, ("Description", described), ("Related objects", related), ("YAML", yaml)]
 
 
-def _logs(cluster: Cluster, pods: Sequence[PodRow] | Trouble, known: KnownSecrets) -> list[Part]:
+def _logs(cluster: Cluster, pods: Sequence[PodRow] | Trouble, secrets: KnownSecrets) -> list[Part]:
     """The logs of the first pods, which are those with problems."""
     if isinstance(pods, Trouble):
         return []
 
     def part(pod: PodRow, container: str, previous: bool) -> Part:
         async def lines() -> Sequence[str]:
-            found = await sections.log(cluster, pod, container, previous=previous)
+            collected = await sections.log(cluster, pod, container, previous=previous)
             # Hidden before they are cut: half of a secret would not be recognized.
-            whole = await asyncio.to_thread(_without_secrets, "\n".join(found), known)
+            whole = await asyncio.to_thread(_without_secrets, "\n".join(collected), secrets)
             return [line[: sections.LONGEST_LINE] for line in whole.splitlines()]
 
         before = ", before the last restart" if previous else ""
         return f"Log of {container} in {pod.metadata.name}{before}", lines
 
-    found = []
+    collected = []
     for pod in pods[: sections.MOST_PODS]:
         statuses = (*pod.status.init_container_statuses, *pod.status.container_statuses)
         for status in statuses:
-            found += [part(pod, status.name, True)] if status.restart_count else []
-            found.append(part(pod, status.name, False))
-    return found
+            collected += [part(pod, status.name, True)] if status.restart_count else []
+            collected.append(part(pod, status.name, False))
+    return collected
 
 
-async def _written(part: Part, known: KnownSecrets) -> str:
+async def _render_part(part: Part, secrets: KnownSecrets) -> str:
     """A part as Markdown; a fault is its text and harms no other part."""
     title, read_lines = part
     try:
         text = "\n".join(await read_lines())
     except Trouble as trouble:
         text = f"cannot be read: {trouble}"
-    hidden = await asyncio.to_thread(_without_secrets, text, known)
+    hidden = await asyncio.to_thread(_without_secrets, text, secrets)
     if len(hidden) > _LONGEST_PART:
         hidden = f"{hidden[:_LONGEST_PART]}\n… cut after {_LONGEST_PART:,} characters"
     # A fence that is longer than every one inside.
     fence = "`" * max([3, *(len(run) + 1 for run in re.findall("`+", hidden))])
-    return f"## {clean_line(known.hide(title))}\n\n{fence}text\n{hidden or 'none'}\n{fence}\n"
+    return f"## {clean_line(secrets.hide(title))}\n\n{fence}text\n{hidden or 'none'}\n{fence}\n"
 
 
-def _without_secrets(text: str, known: KnownSecrets) -> str:
+def _without_secrets(text: str, secrets: KnownSecrets) -> str:
     """Hide before and after cleaning: a secret may have control characters, and colours may interrupt one."""
-    return known.redact(clean_text(known.hide(text)))
+    return secrets.redact(clean_text(secrets.hide(text)))
 
 
 async def _pods(client: ClusterClient, target: Target) -> Sequence[PodRow] | Trouble:

@@ -1,4 +1,4 @@
-"""What a node's machine knows of a trouble: its services, and the lines of their journals that concern it."""
+"""Evidence from a node's machine: the state of its services, and the relevant lines of their journals."""
 
 from __future__ import annotations
 
@@ -24,8 +24,8 @@ _UNITS = ("containerd", "kubelet")
 _STATES = {"inactive": "is stopped", "failed": "has failed", "activating": "does not stay running"}
 """The states of a unit (systemctl(1)); while systemd waits before it starts a unit again, it is "activating"."""
 
-_SHOWN = 4
-_PATIENCE = 6.0
+_MAX_LINES = 4
+_TIMEOUT_SECONDS = 6.0
 _BILLION = 10**9
 
 # klog begins its lines with the first letter of the severity (k8s.io/klog/v2, klog.go), containerd names the level.
@@ -42,31 +42,37 @@ _RECLAIMS = re.compile(r"eviction manager:|image filesystem|no space left", re.I
 
 @dataclass(frozen=True, slots=True)
 class MachineReport:
-    """What a machine says: `trouble` is why the node cannot work, "" if its services run."""
+    """The state of a machine: `trouble` is why the node cannot work, "" if its services run."""
 
     trouble: str = ""
     evidence: Sequence[Evidence] = ()
 
 
 async def add_machine_evidence(nodes: NodeAccess, diagnosis: Diagnosis) -> Diagnosis:
-    """Add what the machine behind the first finding with a node says; otherwise a note why it cannot be asked.
+    """Add evidence from the machine of the first finding with a node, or a note on why there is none.
 
     A node counts as healthy until its kubelet was silent for a while, so its machine is asked in any case.
     """
-    found = next((finding for finding in diagnosis.findings if finding.node), None)
+    node_finding = next((finding for finding in diagnosis.findings if finding.node), None)
     target = diagnosis.target
-    node = found.node if found else target.name if target.kind.id == NODE.id and not diagnosis.findings else ""
-    if not node or (found is None and target.cluster.context):
+    node = (
+        node_finding.node
+        if node_finding
+        else target.name
+        if target.kind.id == NODE.id and not diagnosis.findings
+        else ""
+    )
+    if not node or (node_finding is None and target.cluster.context):
         return diagnosis
     if target.cluster.context:
         return _with_note(diagnosis, node, "Gondolier did not make this cluster")
     try:
-        report = await _ask(nodes, target, node, found)
+        report = await _inspect_machine(nodes, target, node, node_finding)
     except Trouble as trouble:
-        return diagnosis if found is None else _with_note(diagnosis, node, one_line(trouble.what))
-    if found is not None:
-        return _explained(diagnosis, found, report)
-    return _not_yet_silent(diagnosis, report) if report.trouble else diagnosis
+        return diagnosis if node_finding is None else _with_note(diagnosis, node, one_line(trouble.what))
+    if node_finding is not None:
+        return _explained(diagnosis, node_finding, report)
+    return _with_broken_service(diagnosis, report) if report.trouble else diagnosis
 
 
 def _with_note(diagnosis: Diagnosis, node: str, why: str) -> Diagnosis:
@@ -77,15 +83,15 @@ def _explained(diagnosis: Diagnosis, finding: Finding, report: MachineReport) ->
     """The diagnosis with the machine's evidence, and its trouble in the sentence."""
     text = f"{finding.text} – {report.trouble}" if report.trouble else finding.text
     remedies = (*finding.remedies, *_remedies(diagnosis.target, report))
-    fuller = replace(finding, text=text, evidence=(*finding.evidence, *report.evidence), remedies=remedies)
-    findings = tuple(fuller if one is finding else one for one in diagnosis.findings)
+    extended = replace(finding, text=text, evidence=(*finding.evidence, *report.evidence), remedies=remedies)
+    findings = tuple(extended if existing is finding else existing for existing in diagnosis.findings)
     reason = diagnosis.reason
     if reason.endswith(finding.text):
         reason = reason.removesuffix(finding.text) + text
     return replace(diagnosis, reason=reason, findings=findings)
 
 
-def _not_yet_silent(diagnosis: Diagnosis, report: MachineReport) -> Diagnosis:
+def _with_broken_service(diagnosis: Diagnosis, report: MachineReport) -> Diagnosis:
     name = diagnosis.target.name
     text = f"node {name} still counts as ready, but {report.trouble}"
     finding = Finding(
@@ -99,10 +105,10 @@ def _remedies(target: Target, report: MachineReport) -> tuple[ActionLink, ...]:
     return (ActionLink("deploy", environment),) if report.trouble else ()
 
 
-async def _ask(nodes: NodeAccess, target: Target, name: str, finding: Finding | None) -> MachineReport:
+async def _inspect_machine(nodes: NodeAccess, target: Target, name: str, finding: Finding | None) -> MachineReport:
     node = Target(target.cluster, NODE, name)
     try:
-        async with asyncio.timeout(_PATIENCE):
+        async with asyncio.timeout(_TIMEOUT_SECONDS):
             units = await nodes.inspect_units(target.cluster, name, _UNITS)
     except (TimeoutError, Unreachable) as trouble:
         if finding is None:
@@ -116,7 +122,7 @@ async def _ask(nodes: NodeAccess, target: Target, name: str, finding: Finding | 
         return MachineReport(trouble_text, _lines(_final_records(broken), node))
     if finding is None:
         return MachineReport()
-    concerns = _concern(target, finding)
+    concerns = _line_filter(target, finding)
     records = [record for unit in units for record in unit.records if concerns(record.text)]
     return MachineReport("", _lines(records, node))
 
@@ -129,7 +135,7 @@ def _final_records(unit: UnitReport) -> Sequence[LogRecord]:
     return [record for record in unit_records if _SEVERE.search(record.text)] or unit_records or unit.records
 
 
-def _concern(target: Target, finding: Finding) -> Callable[[str], bool]:
+def _line_filter(target: Target, finding: Finding) -> Callable[[str], bool]:
     """Whether a line belongs to the finding: it names the pod, or it is an error where the node is in trouble."""
     if finding.cause in ("node-disk", "node-memory", "node-processes", "evicted"):
         return lambda text: _RECLAIMS.search(text) is not None
@@ -152,5 +158,5 @@ def _lines(records: Sequence[LogRecord], node: Target) -> list[Evidence]:
     for record in sorted(records, key=lambda record: record.time, reverse=True):
         text = f"{record.source.container}: {one_line(_HEADER.sub('', record.text))}"
         times.setdefault(text, []).append(record.time / _BILLION)
-    newest = list(times.items())[:_SHOWN]
-    return [Evidence("journal", text, said[0], len(said), link) for text, said in reversed(newest)]
+    newest = list(times.items())[:_MAX_LINES]
+    return [Evidence("journal", text, moments[0], len(moments), link) for text, moments in reversed(newest)]

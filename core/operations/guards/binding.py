@@ -20,7 +20,7 @@ async def bound_cluster(connections: ClusterConnections, target: Target, *, abse
     check, made just before, is all there is.
 
     Raises:
-        Refusal: the context leads to another cluster now.
+        Refusal: the context points to another cluster now.
         Trouble: the object was replaced, or no longer exists.
     """
     cluster = (await client_of(connections, target)).cluster
@@ -48,5 +48,5 @@ async def _check_release(cluster: Cluster, target: Target) -> None:
     latest, *_ = await find_revisions(cluster, target.namespace, target.name)
     row = await cluster.read(latest.path, AnyRow)
     if row is None or row.metadata.uid != target.uid:
-        what = f"{target} was upgraded or installed again since it was shown, and is at revision {latest.number}"
-        raise Conflict(what, where=cluster.name, fix="check it, then try again")
+        message = f"{target} was upgraded or installed again since it was shown, and is at revision {latest.number}"
+        raise Conflict(message, where=cluster.name, fix="check it, then try again")

@@ -30,14 +30,14 @@ class ActionCheck:
             Refusal: with the reason. Unconfirmed: the user has not typed what a guardrail asks for.
         """
         _check_kinds(action, targets)
-        asked = [(target.cluster, need.of(target)) for target in targets for need in action.needs]
-        rights = await review_rights(self._connections, asked)
+        questions = [(target.cluster, need.of(target)) for target in targets for need in action.needs]
+        rights = await review_rights(self._connections, questions)
         environments = dict.fromkeys(target.cluster.environment for target in targets)
-        closed, rails = await self._guards.read_only_among(environments), await self._guards.guardrails()
+        read_only, rails = await self._guards.read_only_among(environments), await self._guards.guardrails()
         for environment in environments:
-            here = tuple(target for target in targets if target.cluster.environment == environment)
+            local_targets = tuple(target for target in targets if target.cluster.environment == environment)
             status = await self._guards.status(environment)
-            selection = Selection(status, None, here, rights, closed, guardrails=rails)
+            selection = Selection(status, None, local_targets, rights, read_only, guardrails=rails)
             if reason := action.refusal(selection):
                 raise Refusal(reason, where=environment)
         selection = replace(selection, objects=tuple(targets))
@@ -61,8 +61,8 @@ class ActionCheck:
         try:
             return await removed_by(cluster, action.id, target, arguments)
         except Trouble as trouble:
-            what = f"the guardrails cannot be checked for what this would remove with {target}: {trouble.what}"
-            raise Refusal(what, where=trouble.where, fix=trouble.fix) from None
+            message = f"the guardrails cannot be checked for what this would remove with {target}: {trouble.what}"
+            raise Refusal(message, where=trouble.where, fix=trouble.fix) from None
 
 
 def _check_kinds(action: Action, targets: Sequence[Target]) -> None:

@@ -22,7 +22,7 @@ Finder = Callable[[Inventory, Target, Arguments], Awaitable[Sequence[Target]]]
 
 
 async def removed_by(cluster: Cluster, action: str, target: Target, arguments: Arguments) -> Sequence[Target]:
-    """What an action removes beside its target, as far as the cluster tells; reads only.
+    """What an action removes beside its target, as far as the cluster shows; reads only.
 
     Raises:
         Trouble: the cluster does not answer.
@@ -53,8 +53,8 @@ async def _uninstalled(inventory: Inventory, release: Target, arguments: Argumen
 async def _rolled_back(inventory: Inventory, release: Target, arguments: Arguments) -> Sequence[Target]:
     """The objects that the earlier revision does not have."""
     latest, *_ = await find_revisions(inventory.cluster, release.namespace, release.name)
-    wanted = _number(arguments, "revision") or latest.number - 1
-    staying = await release_objects(inventory, release, wanted)
+    revision = _number(arguments, "revision") or latest.number - 1
+    staying = await release_objects(inventory, release, revision)
     return [target for target in await release_objects(inventory, release) if target not in staying]
 
 

@@ -32,10 +32,10 @@ async def _delete(operation: Operation) -> str:
 
 
 async def _scale_to(operation: Operation) -> str:
-    wanted = operation.number("replicas")
-    if wanted is None:
+    replicas = operation.number("replicas")
+    if replicas is None:
         raise Refusal("replicas is missing")
-    return await _scale(operation, wanted)
+    return await _scale(operation, replicas)
 
 
 def _scale_by(step: int) -> Handler:
@@ -49,10 +49,10 @@ def _scale_by(step: int) -> Handler:
     return handler
 
 
-async def _scale(operation: Operation, wanted: int) -> str:
+async def _scale(operation: Operation, replicas: int) -> str:
     target = operation.target
-    before = await scale(operation.cluster, target.kind.kind, target.namespace, target.name, wanted, uid=target.uid)
-    return f"{target}: {before} → {wanted} replicas"
+    before = await scale(operation.cluster, target.kind.kind, target.namespace, target.name, replicas, uid=target.uid)
+    return f"{target}: {before} → {replicas} replicas"
 
 
 async def _restart(operation: Operation) -> str:
@@ -71,9 +71,9 @@ async def _hold(operation: Operation) -> str:
 
 
 async def _suspend(operation: Operation) -> str:
-    wanted = operation.arguments.get("suspended")
+    requested = operation.arguments.get("suspended")
     suspended = await controllers.set_suspension(
-        operation.cluster, operation.target, None if wanted is None else bool(wanted)
+        operation.cluster, operation.target, None if requested is None else bool(requested)
     )
     return f"{operation.target} is {'suspended' if suspended else 'resumed'}"
 
@@ -135,8 +135,8 @@ async def _set_image(operation: Operation) -> str:
                     path_of(operation.target), [_same_name(root, group, index, name), change], uid=operation.target.uid
                 )
                 return f"{operation.target}: {name} {container.get('image')} → {image}"
-    have = ", ".join(container["name"] for container in spec.get("containers") or ())
-    raise Refusal(f"{operation.target} has no container {name}; it has {have}")
+    names = ", ".join(container["name"] for container in spec.get("containers") or ())
+    raise Refusal(f"{operation.target} has no container {name}; it has {names}")
 
 
 def _same_name(root: str, group: str, index: int, name: str) -> dict[str, Any]:

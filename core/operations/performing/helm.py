@@ -20,7 +20,7 @@ _VARIABLES = (
     "HELM_KUBETLS_SERVER_NAME",
     "HELM_KUBEINSECURE_SKIP_TLS_VERIFY",
 )
-"""Variables that would lead `helm` to another cluster or user (helm/helm, pkg/cli/environment.go)."""
+"""Variables that would point `helm` at another cluster or user (helm/helm, pkg/cli/environment.go)."""
 
 _DRIVERS = {"ConfigMap": "configmap"}
 

@@ -32,8 +32,8 @@ async def recreate(cluster: Cluster, target: Target, report: Report, timeout: fl
     if owner is None:
         raise Refusal(f"{target.name} has no controller that would recreate it", where=cluster.name)
     before = await _pods(cluster, target)
-    known = {row.metadata.uid for row in before}
-    wanted = sum(_is_owned_by(row, owner.uid) and pod_ready(row) for row in before)
+    former_uids = {row.metadata.uid for row in before}
+    ready_before = sum(_is_owned_by(row, owner.uid) and pod_ready(row) for row in before)
     if writer := await sole_writer(cluster, target.namespace, target.name):
         await replace_replicas(cluster, *writer)
     else:
@@ -42,15 +42,15 @@ async def recreate(cluster: Cluster, target: Target, report: Report, timeout: fl
 
     def is_restored(rows: Mapping[str, PodRow]) -> bool:
         ready = [row for row in rows.values() if _is_owned_by(row, owner.uid) and pod_ready(row)]
-        return pod.metadata.uid not in rows and len(ready) >= max(1, wanted)
+        return pod.metadata.uid not in rows and len(ready) >= max(1, ready_before)
 
     def is_new(row: PodRow) -> bool:
-        return _is_owned_by(row, owner.uid) and row.metadata.uid not in known
+        return _is_owned_by(row, owner.uid) and row.metadata.uid not in former_uids
 
     await _wait(
         cluster, target, PodCondition(is_restored, is_new), timeout, f"no new pod of {owner.kind} {owner.name} is ready"
     )
-    return f"pod {target.name} replaced: {owner.kind} {owner.name} has {max(1, wanted)} ready"
+    return f"pod {target.name} replaced: {owner.kind} {owner.name} has {max(1, ready_before)} ready"
 
 
 async def restart_containers(
@@ -90,10 +90,10 @@ async def restart_containers(
 
 
 async def _pod(cluster: Cluster, target: Target) -> PodRow:
-    found = await cluster.read(paths.pod(target.namespace, target.name), PodRow)
-    if found is None or target.uid not in ("", found.metadata.uid):
+    pod = await cluster.read(paths.pod(target.namespace, target.name), PodRow)
+    if pod is None or target.uid not in ("", pod.metadata.uid):
         raise Trouble(f"pod {target.name} no longer exists", where=cluster.name)
-    return found
+    return pod
 
 
 async def _pods(cluster: Cluster, target: Target) -> list[PodRow]:
@@ -104,17 +104,17 @@ def _is_owned_by(row: PodRow, owner: str) -> bool:
     return any(reference.uid == owner for reference in row.metadata.owner_references)
 
 
-async def _wait(cluster: Cluster, target: Target, awaited: PodCondition, timeout: float, what: str) -> None:
+async def _wait(cluster: Cluster, target: Target, awaited: PodCondition, timeout: float, failure: str) -> None:
     try:
         async with asyncio.timeout(timeout):
             missing = await wait_for_pods(cluster, paths.pods(target.namespace), awaited)
     except TimeoutError:
-        words = "; ".join(
+        states = "; ".join(
             f"{row.metadata.name}: {pod_summary(row).status}"
             for row in await _pods(cluster, target)
             if not pod_ready(row)
         )
-        raise Trouble(f"{what} after {timeout:.0f} s ({words or 'no pod'})", where=cluster.name) from None
+        raise Trouble(f"{failure} after {timeout:.0f} s ({states or 'no pod'})", where=cluster.name) from None
     if missing:
         fix = "correct the name of the image, or push the image"
-        raise Trouble(f"{what}: an image cannot be pulled ({'; '.join(missing)})", where=cluster.name, fix=fix)
+        raise Trouble(f"{failure}: an image cannot be pulled ({'; '.join(missing)})", where=cluster.name, fix=fix)

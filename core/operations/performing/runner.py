@@ -44,10 +44,10 @@ class OperationRunner:
         Raises:
             Refusal: the operation does not exist, or is not possible now.
         """
-        wanted, handler = _find_operation(name)
+        requested, handler = _find_operation(name)
         if not targets:
-            raise Refusal(f"{wanted.title}: nothing is selected")
-        await self._check.check(wanted, targets, arguments)
+            raise Refusal(f"{requested.title}: nothing is selected")
+        await self._check.check(requested, targets, arguments)
         first = targets[0]
         places = {(target.cluster.environment, target.cluster.cluster) for target in targets}
         environment, cluster = next(iter(places)) if len(places) == 1 else (first.cluster.environment, "")
@@ -55,7 +55,7 @@ class OperationRunner:
         command = command_line(name, targets, arguments)
         async with recording(self._journal, NewEntry(name, environment, cluster, subject, command)) as entry:
             operation = _RunningOperation(
-                self._connections, self._nodes, handler, wanted, arguments, entry, len(targets) > 1
+                self._connections, self._nodes, handler, requested, arguments, entry, len(targets) > 1
             )
             async with aclosing(operation.progress(targets)) as updates:
                 async for progress in updates:
@@ -81,7 +81,7 @@ class _RunningOperation:
 
     async def progress(self, targets: Sequence[Target]) -> AsyncGenerator[Progress, None]:
         """Process all targets and yield their progress."""
-        task = asyncio.create_task(self._all(targets))
+        task = asyncio.create_task(self._run_targets(targets))
         try:
             while (progress := await self.queue.get()) is not None:
                 yield progress
@@ -91,19 +91,19 @@ class _RunningOperation:
             await asyncio.gather(task, return_exceptions=True)
             self.entry.text = self._summary(len(targets))
 
-    def finished(self, wanted: int) -> Finished:
+    def finished(self, total: int) -> Finished:
         """The result of the operation."""
-        return Finished(self.entry.text, len(self.done), wanted - len(self.done))
+        return Finished(self.entry.text, len(self.done), total - len(self.done))
 
-    async def _all(self, targets: Sequence[Target]) -> None:
+    async def _run_targets(self, targets: Sequence[Target]) -> None:
         try:
             async with asyncio.TaskGroup() as group:
                 for target in targets:
-                    group.create_task(self._one(target))
+                    group.create_task(self._run_target(target))
         finally:
             self.queue.put_nowait(None)
 
-    async def _one(self, target: Target) -> None:
+    async def _run_target(self, target: Target) -> None:
         def send_progress(text: str, level: Level) -> None:
             self.queue.put_nowait(Progress(text, level, target))
 
@@ -120,10 +120,10 @@ class _RunningOperation:
         if self.several:
             send_progress(text, "info")
 
-    def _summary(self, wanted: int) -> str:
-        if wanted == 1:
+    def _summary(self, total: int) -> str:
+        if total == 1:
             return self.done[0] if self.done else (self.entry.errors or [f"{self.action.title}: failed"])[0]
-        return f"{self.action.title}: {len(self.done)} of {wanted} done"
+        return f"{self.action.title}: {len(self.done)} of {total} done"
 
 
 def _find_operation(name: str) -> tuple[Action, Handler]:

@@ -43,12 +43,12 @@ async def find_managers(client: ClusterClient, target: Target, action: str) -> S
     if action and action not in _REVERTED:
         return ()
     if target.kind == RELEASE:
-        return [replace(one, effect=_effect(one, action)) for one in await _releasing(client, target)]
+        return [replace(manager, effect=_effect(manager, action)) for manager in await _flux_owners(client, target)]
     row = target.row or await client.cluster.read(path_of(target), AnyRow)
     declared = declared_managers(replace(target, row=row))
-    found = await asyncio.gather(*(_described(client, one, target) for one in declared))
-    found = [replace(one, effect=_effect(one, action)) for one in found]
-    return [*(await _scalers(client.cluster, target) if action in _SCALINGS else ()), *found]
+    managers = await asyncio.gather(*(_with_details(client, manager, target) for manager in declared))
+    managers = [replace(manager, effect=_effect(manager, action)) for manager in managers]
+    return [*(await _scalers(client.cluster, target) if action in _SCALINGS else ()), *managers]
 
 
 def _effect(manager: Manager, action: str) -> str:
@@ -63,10 +63,10 @@ def _effect(manager: Manager, action: str) -> str:
 
 async def managing_objects(client: ClusterClient, target: Target) -> list[Target]:
     """The objects that manage this one: of Flux, Argo CD or Helm."""
-    return [found.target for found in await find_managers(client, target, "") if found.target is not None]
+    return [manager.target for manager in await find_managers(client, target, "") if manager.target is not None]
 
 
-async def _described(client: ClusterClient, manager: Manager, managed: Target) -> Manager:
+async def _with_details(client: ClusterClient, manager: Manager, managed: Target) -> Manager:
     """The manager with its source and its state."""
     target = manager.target
     if target is None:
@@ -83,28 +83,31 @@ async def _described(client: ClusterClient, manager: Manager, managed: Target) -
         return manager
 
 
-async def _releasing(client: ClusterClient, release: Target) -> list[Manager]:
+async def _flux_owners(client: ClusterClient, release: Target) -> list[Manager]:
     """The HelmRelease of Flux that made a Helm release, which does not name it itself."""
     try:
         kind = await client.kinds.find(HELM_RELEASE.id)
         rows = await client.cluster.list(paths.collection(kind.version, kind.resource), FluxRow)
     except Trouble:
         return []
-    made = [
+    owner_rows = [
         row
         for row in rows
-        if (release.namespace, release.name) in {(one.namespace, one.name) for one in row.status.history}
+        if (release.namespace, release.name)
+        in {(candidate.namespace, candidate.name) for candidate in row.status.history}
     ]
-    found = [Target(release.cluster, kind, row.metadata.name, row.metadata.namespace) for row in made]
-    managers = [Manager(f"Flux HelmRelease {one.namespace}/{one.name}", target=one) for one in found]
-    return list(await asyncio.gather(*(_described(client, one, release) for one in managers)))
+    owners = [Target(release.cluster, kind, row.metadata.name, row.metadata.namespace) for row in owner_rows]
+    managers = [
+        Manager(f"Flux HelmRelease {candidate.namespace}/{candidate.name}", target=candidate) for candidate in owners
+    ]
+    return list(await asyncio.gather(*(_with_details(client, candidate, release) for candidate in managers)))
 
 
 async def _is_applied(cluster: Cluster, target: Target) -> bool:
     """Whether Helm keeps the object by server-side apply, which version 4 does for new releases."""
-    found = await cluster.get(path_of(target)) or {}
-    managers = found.get("metadata", {}).get("managedFields") or ()
-    return any((one.get("manager"), one.get("operation")) == ("helm", "Apply") for one in managers)
+    manifest = await cluster.get(path_of(target)) or {}
+    managers = manifest.get("metadata", {}).get("managedFields") or ()
+    return any((entry.get("manager"), entry.get("operation")) == ("helm", "Apply") for entry in managers)
 
 
 async def _flux(client: ClusterClient, manager: Manager, target: Target) -> Manager:
@@ -116,10 +119,10 @@ async def _flux(client: ClusterClient, manager: Manager, target: Target) -> Mana
     address = await _address(client, reference, target) if reference is not None else ""
     part = row.spec.path or (f"chart {chart.chart}" if chart else "")
     source = f"{part} of {address}" if part and address else part or address
-    found = replace(manager, target=target, source=source)
+    described = replace(manager, target=target, source=source)
     if row.spec.suspend:
-        return replace(found, effect="is suspended, and will revert this when it is resumed")
-    return replace(found, can_suspend=True)
+        return replace(described, effect="is suspended, and will revert this when it is resumed")
+    return replace(described, can_suspend=True)
 
 
 async def _address(client: ClusterClient, reference: SourceReference, target: Target) -> str:
@@ -144,11 +147,11 @@ async def _application(cluster: Cluster, manager: Manager, target: Target) -> Ma
         return manager
     row = rows[0]
     placed = replace(target, namespace=row.metadata.namespace)
-    found = replace(manager, target=placed, source=", ".join(map(source_text, application_sources(row))))
+    described = replace(manager, target=placed, source=", ".join(map(source_text, application_sources(row))))
     automated = row.spec.sync_policy.automated
     if is_automated(row) and automated is not None and automated.self_heal:
-        return replace(found, can_suspend=True)
-    return replace(found, effect="will revert this with its next sync")
+        return replace(described, can_suspend=True)
+    return replace(described, effect="will revert this with its next sync")
 
 
 async def _scalers(cluster: Cluster, target: Target) -> list[Manager]:

@@ -1,4 +1,4 @@
-"""Answers questions about Helm releases, and about what manages an object."""
+"""Reads Helm releases, and finds what manages an object."""
 
 from __future__ import annotations
 
@@ -45,9 +45,9 @@ class Releases:
 
     async def text(self, release: Target, revision: int, section: Section, *, reveal: bool = False) -> str:
         """A part of a revision; large ones are written in a thread."""
-        found = await self._read(release, revision)
+        stored = await self._read(release, revision)
         await self._record(release, reveal)
-        return await asyncio.to_thread(_SECTIONS[section], found, reveal)
+        return await asyncio.to_thread(_SECTIONS[section], stored, reveal)
 
     async def compare(self, release: Target, before: int, after: int, *, reveal: bool = False) -> tuple[str, str]:
         """The given values and the manifests of two revisions."""
@@ -59,13 +59,20 @@ class Releases:
 
     async def compare_live(self, release: Target, revision: int, *, reveal: bool = False) -> tuple[str, str]:
         """The manifests of a revision, and the same fields as they are in the cluster."""
-        cluster, found = await self._cluster(release), await self._read(release, revision)
-        wanted = [stored_form(one) for one in await asyncio.to_thread(read_manifests, found.manifest, found.namespace)]
-        answers = await asyncio.gather(*(_live(cluster, one) for one in wanted))
-        live = [live_part(one, answer) for one, answer in zip(wanted, answers, strict=True) if answer is not None]
+        cluster, stored = await self._cluster(release), await self._read(release, revision)
+        declared = [
+            stored_form(manifest)
+            for manifest in await asyncio.to_thread(read_manifests, stored.manifest, stored.namespace)
+        ]
+        answers = await asyncio.gather(*(_live(cluster, manifest) for manifest in declared))
+        live = [
+            live_part(manifest, answer)
+            for manifest, answer in zip(declared, answers, strict=True)
+            if answer is not None
+        ]
         await self._record(release, reveal)
-        text = partial(objects_text, others=wanted, reveal=reveal, known=value_secrets(found))
-        return await asyncio.to_thread(lambda: (text(wanted), text(live)))
+        text = partial(objects_text, others=declared, reveal=reveal, known=value_secrets(stored))
+        return await asyncio.to_thread(lambda: (text(declared), text(live)))
 
     async def managers(self, target: Target, action: str = "") -> Sequence[Manager]:
         """What would revert this action on an object; without an action, everything that manages it."""

@@ -83,7 +83,7 @@ class TestBinding:
         for guarded_action in GUARDED:
             for target in offering(guarded_action, targets):
                 elsewhere = await attempt(live, guarded_action, replace(target, origin="https://former.example 00"))
-                assert "leads to another server or authority" in elsewhere, (guarded_action.id, target)
+                assert "points to another server or authority" in elsewhere, (guarded_action.id, target)
                 replaced = await attempt(live, guarded_action, replace(target, uid="former"))
                 assert "check it, then try again" in replaced, (guarded_action.id, target)
 

@@ -10,7 +10,7 @@ from core.api.live.changes import ChangesQuery
 from core.api.tables import TableQuery
 from core.backend.journal import Journal
 from core.operations.changes import session
-from core.operations.changes.table_recorder import TableWitness
+from core.operations.changes.table_recorder import TableRecorder
 from core.operations.changes.timeline import Changes
 from core.operations.tables import LiveTables
 from core.support.user import current_user
@@ -38,7 +38,7 @@ async def test_the_timeline_has_crashes_and_rollouts_with_their_user(alpha: Worl
 
 async def test_changes_that_a_table_observed_are_in_the_timeline(alpha: World) -> None:
     web = await alpha.deploy(replicas=1)
-    witness = TableWitness(alpha.store.home)
+    witness = TableRecorder(alpha.store.home)
     tables = LiveTables(alpha.live._connections, witness.note)
     async with tables.listing(TableQuery((ALPHA,), "deployments")) as listing, aclosing(listing.changes()) as updates:
         async for _ in updates:

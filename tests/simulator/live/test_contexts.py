@@ -74,7 +74,7 @@ async def test_a_row_of_the_former_cluster_hits_nothing(
         assert not await backend.guards.read_only(), "what the user decided was about the former cluster"
         *_, finished = [update async for update in backend.live.perform("drain", shown[:1])]
         assert isinstance(finished, Finished)
-        assert (finished.failed, "leads to another server or authority" in finished.text) == (1, True)
+        assert (finished.failed, "points to another server or authority" in finished.text) == (1, True)
         now = await node_rows(listing, twin.url)
     assert {target.uid for target in shown}.isdisjoint(target.uid for target in now)
     assert not any(target.row.spec.unschedulable for target in now)  # type: ignore[attr-defined]
@@ -93,7 +93,7 @@ async def test_a_new_authority_alone_is_another_cluster(
     assert await former.get("/version"), "new credentials do not end what is running"
     authority.write_bytes(twin.pki.authority("ca"))
     await backend.contexts.list()
-    with pytest.raises(Refusal, match="leads to another server or authority now"):
+    with pytest.raises(Refusal, match="points to another server or authority now"):
         await former.get("/version")
 
 

@@ -26,7 +26,7 @@ class FakeDiagnosis:
     async def follow(self, target: Target) -> AsyncIterator[Diagnosis]:
         yield await self.explain(target)
         while True:
-            one = await self.coming.get()
-            if isinstance(one, Trouble):
-                raise one
-            yield one
+            update = await self.coming.get()
+            if isinstance(update, Trouble):
+                raise update
+            yield update

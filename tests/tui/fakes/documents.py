@@ -62,8 +62,8 @@ class FakeDocuments:
 
     async def save(self, text: str, *, base: int | None = None) -> str:
         self._call("save", text, base)
-        if found := await self.problems(text):
-            raise Refusal("; ".join(map(str, found)))
+        if problems := await self.problems(text):
+            raise Refusal("; ".join(map(str, problems)))
         name = parse(text).name
         state = self.states.get(name, DocumentState(name, None, None))
         self.states[name] = replace(state, draft=text, base=state.version if base is None else base, author="ada")

@@ -126,7 +126,7 @@ class FakeLive:
 
     async def rights(self, questions: Sequence[tuple[ClusterRef, Right]]) -> Rights:
         self._call("rights")
-        return Rights({one: self.answers.get(one) for one in questions})
+        return Rights({question: self.answers.get(question) for question in questions})
 
     async def access_rules(self, cluster: ClusterRef, namespace: str) -> AccessRules:
         self._call("access_rules", cluster, namespace)
@@ -134,9 +134,9 @@ class FakeLive:
 
     async def usage(self, cluster: ClusterRef) -> AsyncIterator[Usage]:
         self._call("usage", cluster)
-        found = self.views.get("usage", Usage(False, "no metrics"))
-        assert isinstance(found, Usage)
-        yield found
+        usage = self.views.get("usage", Usage(False, "no metrics"))
+        assert isinstance(usage, Usage)
+        yield usage
 
     async def describe(self, target: Target) -> str:
         self._call("describe", target)
@@ -170,8 +170,8 @@ class FakeLive:
         self, action: str, targets: Sequence[Target], arguments: Arguments | None = None
     ) -> AsyncIterator[Progress | Finished]:
         self._call("perform", action, tuple(targets), arguments)
-        for one in self.told:
-            yield one
+        for update in self.told:
+            yield update
 
     def command(self, action: str, targets: Sequence[Target], arguments: Arguments | None = None) -> str:
         return f"kubectl {action} {' '.join(target.name for target in targets)}"
@@ -220,16 +220,16 @@ class FakeLive:
 
     async def forward(self, target: Target, remote: int, local: int = 0) -> Forward:
         self._call("forward", target, remote, local)
-        made = Forward(len(self.forward_list) + 1, target.cluster, target, local or 40001, remote, target.name, 0)
-        self.forward_list.append(made)
-        return made
+        forward = Forward(len(self.forward_list) + 1, target.cluster, target, local or 40001, remote, target.name, 0)
+        self.forward_list.append(forward)
+        return forward
 
     def forwards(self) -> Sequence[Forward]:
         return self.forward_list
 
     async def stop_forward(self, id: int) -> None:
         self._call("stop_forward", id)
-        self.forward_list = [one for one in self.forward_list if one.id != id]
+        self.forward_list = [forward for forward in self.forward_list if forward.id != id]
 
     async def ssh(self, cluster: ClusterRef, machine: str) -> Sequence[str]:
         self._call("ssh", cluster, machine)
@@ -244,15 +244,15 @@ class FakeLive:
 
     async def gateway(self, cluster: ClusterRef, machine: str) -> GatewayView:
         self._call("gateway", cluster, machine)
-        found = self.views["gateway"]
-        assert isinstance(found, GatewayView)
-        return found
+        view = self.views["gateway"]
+        assert isinstance(view, GatewayView)
+        return view
 
     async def etcd(self, cluster: ClusterRef) -> EtcdView:
         self._call("etcd", cluster)
-        found = self.views["etcd"]
-        assert isinstance(found, EtcdView)
-        return found
+        view = self.views["etcd"]
+        assert isinstance(view, EtcdView)
+        return view
 
     async def reachability(self, endpoint: EndpointStatus) -> Reachability:
         self._call("reachability", endpoint)

@@ -138,9 +138,9 @@ def warning(name: str, reason: str, message: str) -> LiveRow:
 def listing(kind: str, rows: Iterable[LiveRow], **query: Any) -> FakeListing:
     """A completely loaded table with these rows."""
     typed: TypedKind = KINDS[kind]
-    wanted = TableQuery((ALPHA,), typed.kind.resource, **query)
-    found = {row.key: row for row in rows}
-    return FakeListing(wanted, typed.shape, found, [SourceState(ALPHA, "", synced=True)])
+    table_query = TableQuery((ALPHA,), typed.kind.resource, **query)
+    by_key = {row.key: row for row in rows}
+    return FakeListing(table_query, typed.shape, by_key, [SourceState(ALPHA, "", synced=True)])
 
 
 def pods() -> list[LiveRow]:
@@ -173,5 +173,5 @@ def release(name: str, revision: int = 4, status: str = "deployed") -> LiveRow:
 
 def releases() -> FakeListing:
     """The lab's Helm releases: one in its fourth revision, one in its first, and one that failed."""
-    found = {row.key: row for row in (release("web"), release("once", 1), release("queue", 2, "failed"))}
-    return FakeListing(TableQuery((ALPHA,), RELEASE.resource), SHAPE, found, [SourceState(ALPHA, "", synced=True)])
+    by_key = {row.key: row for row in (release("web"), release("once", 1), release("queue", 2, "failed"))}
+    return FakeListing(TableQuery((ALPHA,), RELEASE.resource), SHAPE, by_key, [SourceState(ALPHA, "", synced=True)])
