@@ -125,12 +125,12 @@ def _parts(
         above, below = await owners(cluster, target, client.kinds), await used_by(cluster, target)
         return [*(f"owned by {owner}" for owner in above), *map(str, below)] or ["none"]
 
-    found: list[Part] = [
+    leading: list[Part] = [
         ("Pods", pod_lines),
         ("Events", lambda: sections.events(cluster, namespace, () if target.kind.id == "namespaces" else about)),
     ]
-    found += [("Rollout", lambda: rollout.status_lines(cluster, target))] if target.kind.built_in in _ROLLOUTS else []
-    return [*found, ("Description", described), ("Related objects", related), ("YAML", yaml)]
+    leading += [("Rollout", lambda: rollout.status_lines(cluster, target))] if target.kind.built_in in _ROLLOUTS else []
+    return [*leading, ("Description", described), ("Related objects", related), ("YAML", yaml)]
 
 
 def _logs(cluster: Cluster, pods: Sequence[PodRow] | Trouble, secrets: KnownSecrets) -> list[Part]:
