@@ -57,6 +57,7 @@ async def test_a_stale_draft_is_rebased_or_discarded(console: Open, fake: FakeBa
         assert fake.documents.called("save") == [("save", MINE, 2)]
         await driven.press("escape")
         await wait_for_main_screen(driven)
+        make_draft_stale(fake)
         await driven.press("P")
         await conflict_text(driven)
         await driven.press("t")

@@ -10,7 +10,7 @@ import pytest
 from core.store import Deployment, EndpointRecord, JournalEntry, LineRecord, MachineRecord, Store
 from core.store.deployments import FinalState
 from core.store.journal import StepEvent
-from core.support.errors import Refusal
+from core.support.errors import NotFound, Refusal
 
 
 @pytest.fixture
@@ -38,7 +38,7 @@ def test_deployments_are_numbered_within_their_environment(store: Store, deploym
     ]
     assert store.deployments.latest("lab") == second
     assert store.deployments.numbered("lab", 1).document == "one"
-    with pytest.raises(Refusal, match="deployment 7 does not exist"):
+    with pytest.raises(NotFound, match="there is no deployment 7"):
         store.deployments.numbered("lab", 7)
 
 
