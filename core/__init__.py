@@ -1,4 +1,7 @@
-"""Gondolier's core: everything but the screen."""
+"""Everything of Gondolier but the screen.
+
+Front ends know only `core.api`, which `core.opening` opens; `docs/architecture.md` describes the packages behind it.
+"""
 
 from core.support.legacy_modules import install_finder
 

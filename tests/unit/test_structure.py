@@ -1,0 +1,62 @@
+"""The rules of the source's layout that import-linter does not check."""
+
+from __future__ import annotations
+
+import ast
+import re
+import tomllib
+from pathlib import Path
+
+ROOT = Path(__file__).parents[2]
+MOST_MODULES = 30
+VAGUE_NAMES = {"found", "one", "it", "thing", "made", "given", "said", "told"}
+
+_SHIPPED = ("core/cluster/agent/", "core/workloads/docker/agent/")
+"""These are copied to machines, where any change restarts a daemon."""
+
+
+def sources() -> list[Path]:
+    files = (file for top in ("core", "tui") for file in (ROOT / top).rglob("*.py"))
+    return sorted(file for file in files if not file.relative_to(ROOT).as_posix().startswith(_SHIPPED))
+
+
+def packages() -> list[Path]:
+    return [file.parent for file in sources() if file.name == "__init__.py"]
+
+
+def dotted(package: Path) -> str:
+    return ".".join(package.relative_to(ROOT).parts)
+
+
+def variables(file: Path) -> set[str]:
+    """The parameters and local variables of a file's functions."""
+    functions = (
+        node for node in ast.walk(ast.parse(file.read_bytes())) if hasattr(node, "args") and hasattr(node, "body")
+    )
+    nodes = [node for function in functions for node in ast.walk(function)]
+    assigned = {node.id for node in nodes if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store)}
+    return assigned | {node.arg for node in nodes if isinstance(node, ast.arg)}
+
+
+def test_no_package_has_more_than_thirty_modules() -> None:
+    sizes = {dotted(package): len(list(package.glob("*.py"))) - 1 for package in packages()}
+    assert {package: size for package, size in sizes.items() if size > MOST_MODULES} == {}
+
+
+def test_each_package_says_in_two_sentences_what_lives_there() -> None:
+    docstrings = {
+        dotted(path): ast.get_docstring(ast.parse((path / "__init__.py").read_bytes())) for path in packages()
+    }
+    assert [package for package, text in docstrings.items() if len(re.findall(r"\.(\s|$)", text or "")) < 2] == []
+
+
+def test_each_package_is_in_a_contract_of_layers() -> None:
+    contracts = tomllib.loads((ROOT / "pyproject.toml").read_text())["tool"]["importlinter"]["contracts"]
+    ordered = {name for contract in contracts if contract.get("exhaustive") for name in contract["containers"]}
+    parents = {dotted(package.parent) for package in packages() if package.parent != ROOT}
+    assert sorted(parents - ordered) == []
+
+
+def test_a_variable_says_what_it_holds() -> None:
+    vague = {str(file.relative_to(ROOT)): names for file in sources() if (names := variables(file) & VAGUE_NAMES)}
+    assert vague == {}
