@@ -6,9 +6,8 @@ from collections.abc import Awaitable, Callable, Sequence
 
 from core.cluster.context import ClusterContext
 from core.engine.step import Change, Probe, Report
-from core.machines.steps import Unknown
 from core.support.backoff import Backoff
-from core.support.errors import Trouble
+from core.support.errors import Trouble, Unknown
 
 
 class WaitReasons:

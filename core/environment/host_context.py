@@ -6,9 +6,9 @@ from dataclasses import dataclass, field
 
 from core.cluster.spec.blueprint import Quirks, quirks_of
 from core.machines.observed import HostFacts
-from core.machines.steps import Unknown
 from core.model.schema.docker_host import DockerStandaloneHost
 from core.providers.machine_context import MachineContext, Node
+from core.support.errors import Unknown
 
 
 @dataclass(slots=True, kw_only=True)

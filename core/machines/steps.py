@@ -14,20 +14,12 @@ from core.machines.observed import Facts
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.connections import Connections
 from core.machines.state import DesiredState
+from core.support.errors import Unknown
 
 _FACTS_MAX_AGE = 1.0
 """Seconds for which a probe's facts are used again, by the apply that follows it."""
 
 Verify = Callable[[Connection, Report], Awaitable[None]]
-
-
-class Unknown(Exception):
-    """The desired state depends on something that is not known yet; the message names it ("the address of kube-2")."""
-
-    @property
-    def details(self) -> str:
-        """The text that a plan shows instead of the details."""
-        return f"not known yet: it depends on {self}"
 
 
 def machine_step(

@@ -47,3 +47,12 @@ class Unsettled(Trouble):
 
 class NotFound(Trouble):
     """An environment, component or deployment does not exist."""
+
+
+class Unknown(Exception):
+    """The desired state depends on something that is not known yet; the message names it ("the address of kube-2")."""
+
+    @property
+    def details(self) -> str:
+        """The text that a plan shows instead of the details."""
+        return f"not known yet: it depends on {self}"

@@ -14,11 +14,10 @@ from core.catalogue.classes.class_entry import ClassEntry
 from core.catalogue.classes.host import DockerContainerHost
 from core.catalogue.library import library
 from core.engine.step import Change, Report, Step
-from core.machines.steps import Unknown
 from core.model.ports.connections import ApplicationHost
 from core.model.schema.container import Application
 from core.store.vault import MarkedSecret, mask_secrets
-from core.support.errors import Trouble
+from core.support.errors import Trouble, Unknown
 from core.workloads.variables import Resolver, Value, ValueSources
 
 Hook = Callable[[Installation], Awaitable[None]]

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
-from core.machines.steps import Unknown
 from core.model.ports.connections import ApplicationHost, find_target, required_scope
 from core.model.ports.endpoint import LOOPBACK, Endpoint, nearest
 from core.model.schema.container import Application
@@ -13,6 +12,7 @@ from core.model.schema.declaration import Declaration
 from core.model.schema.env_values import ConnectionValue, EnvValue, GeneratedValue, SecretValue, SharedValue
 from core.model.schema.pod import KubernetesPod
 from core.store.vault import UNMARKED, MarkedSecret, Vault
+from core.support.errors import Unknown
 from core.workloads.credentials import Credential, PreviousDocuments
 
 Value = str | MarkedSecret

@@ -9,8 +9,7 @@ from collections.abc import Sequence
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.etcd import etcdctl
 from core.kube.rows import AnyRow
-from core.machines.steps import Unknown
-from core.support.errors import Trouble
+from core.support.errors import Trouble, Unknown
 
 _API_TIMEOUT = 5.0
 

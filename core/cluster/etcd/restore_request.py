@@ -14,9 +14,8 @@ from core.cluster.context import ClusterContext
 from core.cluster.daemons.etcd import etcdctl, list_members
 from core.cluster.etcd.snapshots import SNAPSHOT_PATH, list_snapshots, revision_of
 from core.cluster.spec.membership import quorum
-from core.machines.steps import Unknown
 from core.store.store import Store
-from core.support.errors import Trouble
+from core.support.errors import Trouble, Unknown
 
 PENDING = "etcd-restore"
 """Key in the store: the pending restore."""

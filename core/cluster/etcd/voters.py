@@ -26,9 +26,8 @@ from core.machines.difference import diff
 from core.machines.facts import gather
 from core.machines.observed import Facts
 from core.machines.ssh.connection import Connection
-from core.machines.steps import Unknown
 from core.support.backoff import Backoff
-from core.support.errors import Refusal, Transient, Trouble
+from core.support.errors import Refusal, Transient, Trouble, Unknown
 
 
 def voter_step(context: ClusterContext, node: Node, roster: Sequence[str], requires: frozenset[str]) -> Step:

@@ -19,8 +19,7 @@ from core.cluster.spec.certificates import AUTHORITIES, cluster_leaves, node_lea
 from core.cluster.spec.layout import Node
 from core.cluster.spec.pki import RENEW_BEFORE, Pki
 from core.cluster.templates import TEMPLATES
-from core.machines.steps import Unknown
-from core.support.errors import Trouble
+from core.support.errors import Trouble, Unknown
 
 _SCRIPT = TEMPLATES.joinpath("certificates.sh").read_text(encoding="utf-8")
 _SSH_TIMEOUT = 6.0

@@ -27,8 +27,7 @@ from core.cluster.volumes.condition import reminders, volumes_condition
 from core.cluster.volumes.local import local_volumes
 from core.engine.step import Change
 from core.machines.ssh.connection import Connection
-from core.machines.steps import Unknown
-from core.support.errors import Trouble
+from core.support.errors import Trouble, Unknown
 
 CHECK_TIMEOUT = 10.0
 """Seconds after which one check counts as not answered."""

@@ -15,8 +15,7 @@ from core.machines.difference import diff
 from core.machines.facts import gather
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.errors import last_lines
-from core.machines.steps import Unknown
-from core.support.errors import Transient
+from core.support.errors import Transient, Unknown
 from core.support.programs import Completed
 
 CONTROLLERS: dict[str, Any] = {

@@ -15,8 +15,7 @@ from core.cluster.spec.certificates import (
 from core.cluster.spec.layout import Node
 from core.cluster.spec.pki import Leaf, Pki
 from core.engine.step import Change, Report, Step
-from core.machines.steps import Unknown
-from core.support.errors import Refusal
+from core.support.errors import Refusal, Unknown
 
 
 def pki_step(context: ClusterContext) -> Step:

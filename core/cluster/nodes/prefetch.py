@@ -18,7 +18,7 @@ from core.machines.apply_state import apply_state
 from core.machines.difference import diff
 from core.machines.facts import gather
 from core.machines.state import DesiredState
-from core.machines.steps import Unknown
+from core.support.errors import Unknown
 
 _CTR = "/usr/local/bin/ctr -n gondolier"
 _PULL = f"{_CTR} images pull --hosts-dir /etc/containerd/certs.d"

@@ -18,11 +18,10 @@ from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.rows import PodRow
 from core.kube.rows.status_text import pod_ready, pod_summary
-from core.machines.steps import Unknown
 from core.model.checks.addons import CLOUD_SERVICES, enabled_addons
 from core.model.schema.declaration import Declaration
 from core.providers.cloud_services import ServesClusters
-from core.support.errors import Refusal, Trouble
+from core.support.errors import Refusal, Trouble, Unknown
 
 READY_TIMEOUT = 240.0
 """Seconds for the first pod of an add-on to become ready."""

@@ -14,8 +14,8 @@ from core.machines.difference import diff
 from core.machines.facts import gather
 from core.machines.observed import Facts
 from core.machines.state import DesiredState, Directory
-from core.machines.steps import Unknown
 from core.providers.cloud_services import FOLDER, CloudClient, CloudServices
+from core.support.errors import Unknown
 
 _SECRET = "cloud-secret"
 """File among the cluster's keys. It is written before the login is created, and deleted after the login."""

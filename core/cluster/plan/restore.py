@@ -37,9 +37,8 @@ from core.machines.apply_state import apply_state
 from core.machines.facts import gather
 from core.machines.ssh.connection import Connection
 from core.machines.state import DesiredState
-from core.machines.steps import Unknown
 from core.support.backoff import Backoff
-from core.support.errors import Refusal, Trouble, Unreachable
+from core.support.errors import Refusal, Trouble, Unknown, Unreachable
 
 _CONTROL_PLANE_UNITS = "kube-apiserver.service kube-controller-manager.service kube-scheduler.service"
 _WATCHERS = "kube-proxy.service calico-node.service flanneld.service"

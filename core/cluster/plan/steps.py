@@ -27,9 +27,10 @@ from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.machines.ssh.connection import Connection
 from core.machines.state import DesiredState, combine
-from core.machines.steps import Unknown, Verify
+from core.machines.steps import Verify
 from core.model.schema.secret import Credentials
 from core.support.backoff import Backoff
+from core.support.errors import Unknown
 
 
 def _gateway_state(blueprint: Blueprint, node: Node) -> DesiredState:

@@ -18,8 +18,8 @@ from core.cluster.templates import TEMPLATES
 from core.kube.client.embedded_kubeconfig import API_PORT, EmbeddedCertificates, embedded_kubeconfig
 from core.machines.observed import RESOLV_CONF, HostFacts
 from core.machines.state import DesiredState, File
-from core.machines.steps import Unknown
 from core.model.schema.cluster import KubernetesCluster
+from core.support.errors import Unknown
 
 LOOPBACK = "127.0.0.1"
 

@@ -21,9 +21,8 @@ from core.cluster.spec.versions import (
     version_problem,
 )
 from core.kube.client.api import Object
-from core.machines.steps import Unknown
 from core.model.schema.versions import minor_of
-from core.support.errors import Refusal, Trouble
+from core.support.errors import Refusal, Trouble, Unknown
 
 _API_TIMEOUT = 5.0
 """Seconds to wait for the cluster's answer before the recorded versions are used alone."""

@@ -14,8 +14,7 @@ from core.cluster.spec.layout import Node
 from core.cluster.updates.node_update import UPDATING, begin_update_step
 from core.engine.step import Step
 from core.kube.client.api import Object
-from core.machines.steps import Unknown
-from core.support.errors import Trouble
+from core.support.errors import Trouble, Unknown
 from core.support.shared_requests import SharedRequest
 
 RESTARTING = ("runtime", "balancer", "kubelet", "network", "gateway")

@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from core.machines.steps import Unknown
-from core.support.errors import Refusal
+from core.support.errors import Refusal, Unknown
 
 
 @contextmanager

@@ -14,11 +14,10 @@ from core.cluster.spec.layout import Node
 from core.cluster.waiting import WaitReasons
 from core.engine.step import Change, Report, Step
 from core.environment.context import EnvironmentContext
-from core.machines.steps import Unknown
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.scope import Scope
 from core.support.backoff import Backoff
-from core.support.errors import Trouble
+from core.support.errors import Trouble, Unknown
 from core.support.shared_requests import SharedRequest
 from core.workloads.pods.rendering import service_name
 from core.workloads.tenant import SOLE_TENANT

@@ -10,11 +10,10 @@ from core.engine.step import Change, Loss, Report, Step
 from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts.volume_handover import volumes_by_new_owner
 from core.kube.client import paths
-from core.machines.steps import Unknown
 from core.model.environment import Environment
 from core.model.schema.declaration import declared_machines
 from core.store.documents import parse_stored
-from core.support.errors import Trouble
+from core.support.errors import Trouble, Unknown
 from core.workloads.docker.engine import open_engine
 
 _LIST_TIMEOUT = 15.0

@@ -9,9 +9,8 @@ from core.api.status import ComponentStatus, ConditionStatus
 from core.cluster.health.conditions import api_unavailable
 from core.environment.context import EnvironmentContext
 from core.kube.client.api import Cluster
-from core.machines.steps import Unknown
 from core.model.schema.manifest import KubernetesManifest
-from core.support.errors import Trouble
+from core.support.errors import Trouble, Unknown
 from core.workloads.manifests.live import find_live
 from core.workloads.manifests.objects import desired_objects, differs
 from core.workloads.pods.ownership import labels_of

@@ -18,14 +18,13 @@ from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.rows import PodRow
 from core.kube.rows.status_text import age_seconds, pod_ready, pod_summary, seconds_since
-from core.machines.steps import Unknown
 from core.model.environment import Environment
 from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.components import Component
 from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.pod import KubernetesPod
 from core.store.environments import EnvironmentRecord
-from core.support.errors import Trouble
+from core.support.errors import Trouble, Unknown
 from core.workloads.tenant import Tenant
 
 PROBE_TIMEOUT = 15.0

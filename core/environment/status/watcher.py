@@ -10,8 +10,7 @@ from core.environment.context import EnvironmentContext
 from core.kube.client import paths
 from core.kube.client.watch import watch
 from core.kube.rows import AnyRow
-from core.machines.steps import Unknown
-from core.support.errors import Trouble
+from core.support.errors import Trouble, Unknown
 
 DEBOUNCE = 0.3
 """Seconds to collect changes before a status update."""

@@ -5,11 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from core.engine.step import Change, Report
-from core.machines.steps import Unknown
 from core.model.ports.allocation import NoFreePort, PortKey
 from core.model.schema.container import Application
 from core.model.schema.scope import Scope
-from core.support.errors import Refusal
+from core.support.errors import Refusal, Unknown
 from core.support.redact.objects import hide_arguments
 from core.workloads.docker import labels
 from core.workloads.docker.configuration import (

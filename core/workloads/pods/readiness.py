@@ -13,10 +13,9 @@ from core.kube.logs.reading import last_lines
 from core.kube.objects.events import event_text, recent_warnings
 from core.kube.rows import DeploymentRow, PodRow
 from core.kube.rows.status_text import pod_ready
-from core.machines.steps import Unknown
 from core.model.schema.pod import KubernetesPod
 from core.store.vault import mask_secrets
-from core.support.errors import Trouble
+from core.support.errors import Trouble, Unknown
 from core.workloads.pods.claim_writers import replace_replicas
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.missing_images import MissingImages

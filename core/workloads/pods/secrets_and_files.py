@@ -8,8 +8,8 @@ from functools import partial
 
 from core.engine.step import Change, Report
 from core.kube.rows import AnyRow
-from core.machines.steps import Unknown
 from core.model.schema.pod import KubernetesPod
+from core.support.errors import Unknown
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import apply_owned, check_names_free
 from core.workloads.pods.rendering import (

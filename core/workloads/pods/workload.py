@@ -13,9 +13,8 @@ from core.kube.client.api import Cluster, Object
 from core.kube.client.waiting import wait_until_deleted
 from core.kube.operations.scale import scale
 from core.kube.rows import DIGEST, AnyRow
-from core.machines.steps import Unknown
 from core.model.schema.pod import KubernetesPod
-from core.support.errors import Transient
+from core.support.errors import Transient, Unknown
 from core.workloads.pods.claim_writers import wait_for_previous_writers
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import (

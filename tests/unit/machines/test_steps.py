@@ -11,8 +11,8 @@ from core.machines.artifacts import Artifacts
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.connections import Connections
 from core.machines.state import DesiredState, File
-from core.machines.steps import Unknown, Verify, machine_step
-from core.support.errors import Trouble
+from core.machines.steps import Verify, machine_step
+from core.support.errors import Trouble, Unknown
 from tests.unit.machines.programs import table
 from tests.unit.machines.sshd import Sshd
 

@@ -10,12 +10,12 @@ from typing import Any
 import pytest
 
 from core.kube.rows import DIGEST
-from core.machines.steps import Unknown
 from core.model.ports.connections import application_hosts, connection_contradictions, required_units
 from core.model.ports.endpoint import Endpoint
 from core.model.schema.declaration import Declaration
 from core.model.schema.scope import Protocol, Scope
 from core.store.vault import UNMARKED, MarkedSecret, Vault
+from core.support.errors import Unknown
 from core.workloads.variables import Resolver, ValueSources
 from tests.unit.workloads.world import DEPLOYMENTS, World, application, declare, web
 
