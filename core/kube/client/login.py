@@ -61,17 +61,22 @@ def login_of(context: KubeContext, clock: Callable[[], float] = time.time) -> Lo
     if isinstance(user.get("exec"), dict) and not (user.get("token") or user.get("client-certificate")):
         return PluginLogin(context, clock)
     if user.get("tokenFile"):
-        return TokenFile(Path(user["tokenFile"]), clock)
+        return TokenFile(Path(user["tokenFile"]), clock, str(user.get("token") or ""))
     return None
 
 
 class TokenFile:
-    """A file whose token is replaced from time to time."""
+    """A file whose token is replaced from time to time.
+
+    While it cannot be read, the token that was read last is used, or else `fallback`, the user's `token`
+    (k8s.io/client-go, transport/round_trippers.go, `NewBearerAuthWithRefreshRoundTripper`).
+    """
 
     message = ""
 
-    def __init__(self, path: Path, clock: Callable[[], float] = time.time) -> None:
+    def __init__(self, path: Path, clock: Callable[[], float] = time.time, fallback: str = "") -> None:
         self._path = path
+        self._token = fallback
         self._clock = clock
         self._cached: Credential | None = None
 
@@ -79,10 +84,11 @@ class TokenFile:
         now = self._clock()
         if self._cached is None or now >= self._cached.expires:
             try:
-                token = self._path.read_text(encoding="utf-8").strip()
+                self._token = self._path.read_text(encoding="utf-8").strip() or self._token
             except (OSError, ValueError) as error:
-                raise Trouble(f"the token cannot be read: {error}", where=str(self._path)) from None
-            self._cached = Credential(token, expires=now + _TOKEN_SECONDS)
+                if not self._token:
+                    raise Trouble(f"the token cannot be read: {error}", where=str(self._path)) from None
+            self._cached = Credential(self._token, expires=now + _TOKEN_SECONDS)
         return self._cached
 
     def reject(self, credential: Credential) -> None:

@@ -192,11 +192,12 @@ class Session:
     def _headers(self, client: HttpClient, credential: Credential) -> CIMultiDict[str]:
         from multidict import CIMultiDict
 
-        headers = dict(client.headers)
+        headers = CIMultiDict(client.headers)
         if credential.token:
             headers["Authorization"] = f"Bearer {credential.token}"
         user = self.kubeconfig.user if isinstance(self.kubeconfig, KubeContext) else {}
-        return CIMultiDict([*headers.items(), *_impersonation(user)])
+        headers.extend(list(_impersonation(user)))
+        return headers
 
 
 @contextmanager

@@ -13,6 +13,7 @@ import pytest
 from core.kube.client.api import Cluster
 from core.kube.client.contexts import KubeContext
 from core.kube.client.login import Credential, PluginLogin, TokenFile, login_of
+from core.kube.client.session import Session
 from core.support.errors import Refusal, Trouble, Unreachable
 from tests.unit.kube.fake_api import FakeApi, Fault
 
@@ -103,6 +104,28 @@ async def test_a_token_file_is_read_again(tmp_path: Path) -> None:
     path.write_text("three")
     now = 60.0
     assert (await login.credential()).token == "three"
+
+
+async def test_a_token_file_takes_precedence_over_a_token_once_it_was_read(tmp_path: Path) -> None:
+    path = tmp_path / "token"
+    user = {"token": "fixed", "tokenFile": str(path)}
+    session = Session(KubeContext("a", Path(), cluster={"server": "https://127.0.0.1:1"}, user=user), "a")
+
+    async def authorizations() -> list[str]:
+        connection = await session.connection()
+        session.renew(connection)
+        return connection.headers.getall("Authorization")
+
+    try:
+        assert await authorizations() == ["Bearer fixed"]
+        path.write_text("read")
+        assert await authorizations() == ["Bearer read"]
+        path.unlink()
+        assert await authorizations() == ["Bearer read"]
+    finally:
+        await session.close()
+    with pytest.raises(Trouble, match="the token cannot be read"):
+        await TokenFile(path).credential()
 
 
 def test_fixed_credentials_need_no_login() -> None:
