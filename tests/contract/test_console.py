@@ -76,6 +76,15 @@ async def test_only_an_environment_that_was_never_deployed_is_renamed(backend: C
             await documents.state(name)
 
 
+async def test_a_clone_or_a_new_name_must_be_a_valid_name(backend: ConsoleApi) -> None:
+    documents = backend.documents
+    await documents.clone("lab", "copy")
+    for name in ("a: b", "a #b", "a\n", "Lab", ""):
+        for change in (documents.clone, documents.rename):
+            with pytest.raises(Refusal, match="is not a valid name"):
+                await change("copy", name)
+
+
 async def test_the_events_of_a_run_start_with_the_run_and_announce_its_steps(backend: ConsoleApi) -> None:
     await backend.runs.deploy("lab")
     if isinstance(backend, FakeBackend):

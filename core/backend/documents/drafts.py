@@ -18,6 +18,7 @@ from core.environment.checks.document import find_mistakes
 from core.model.catalogue.expansion import expand
 from core.model.document import DocumentError, Problem, dump, parse
 from core.model.parsing.encoding import EncodingError
+from core.model.schema.declaration import require_environment_name
 from core.store.drafts import Draft
 from core.store.own_draft import draft_of
 from core.store.protection import is_protected
@@ -187,11 +188,10 @@ def _renamed(text: str, environment: str, name: str) -> str:
     Raises:
         Refusal: the name is invalid, or the document has mistakes.
     """
+    require_environment_name(name)
     named = _NAME.sub(lambda line: f"environment: {name}", text.removeprefix("\ufeff"), count=1)
     if _environment_name(named) == environment:
         named = dump(parse(text).model_copy(update={"environment": name}))
-    if _environment_name(named) != name:
-        raise Refusal(f"`{name}` is not a valid name", where=environment)
     return named
 
 

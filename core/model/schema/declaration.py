@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Annotated
 
 from pydantic import Field
@@ -15,14 +16,18 @@ from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.providers import Provider
 from core.model.schema.strings import FilePath
+from core.support.errors import Refusal
 
-EnvironmentName = Annotated[
-    str,
-    Field(
-        pattern=r"^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$",
-        description="at most 40 lower-case letters, digits and dashes, beginning with a letter",
-    ),
-]
+_NAME_PATTERN = r"^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$"
+_NAME_RULE = "at most 40 lower-case letters, digits and dashes, beginning with a letter"
+
+EnvironmentName = Annotated[str, Field(pattern=_NAME_PATTERN, description=_NAME_RULE)]
+
+
+def require_environment_name(name: str) -> None:
+    """Raises `Refusal` unless an environment may have this name."""
+    if not re.fullmatch(_NAME_PATTERN, name):
+        raise Refusal(f"`{name}` is not a valid name", fix=f"use {_NAME_RULE}")
 
 
 class Declaration(Declared):

@@ -11,6 +11,7 @@ from core.api.home.choices import CloudChoices
 from core.api.home.documents import DocumentState, SavedDraft
 from core.model.document import DocumentError, parse
 from core.model.problem import Problem
+from core.model.schema.declaration import require_environment_name
 from core.support.errors import NotFound, Refusal, Trouble
 
 SAMPLE = """\
@@ -114,6 +115,7 @@ class FakeDocuments:
         return self.states[environment]
 
     def _copy(self, environment: str, name: str) -> None:
+        require_environment_name(name)
         if name in self.states:
             raise Refusal(f"environment {name} exists already")
         text = self._require(environment).text.replace(f"environment: {environment}", f"environment: {name}", 1)

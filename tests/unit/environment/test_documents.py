@@ -124,10 +124,10 @@ async def test_everybody_s_drafts_get_the_new_name(documents: Documents, store: 
 
 
 @pytest.mark.parametrize("name", ["a\\1", "Shop", "a: b", "-"])
-async def test_a_name_that_is_none_changes_nothing(documents: Documents, store: Store, name: str) -> None:
+async def test_an_invalid_name_changes_nothing(documents: Documents, store: Store, name: str) -> None:
     await drafted(documents)
     for change in (documents.rename, documents.clone):
-        with pytest.raises(Refusal, match=r"^document:1: .*found"):
+        with pytest.raises(Refusal, match="is not a valid name"):
             await change("lab", name)
     assert [record.name for record in store.environments.list()] == ["lab"]
     assert (await documents.state("lab")).draft == await documents.sample("lab")
