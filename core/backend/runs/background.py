@@ -5,6 +5,8 @@ from __future__ import annotations
 import asyncio
 import builtins
 import os
+import subprocess
+import threading
 from collections.abc import AsyncIterator, Sequence
 from dataclasses import replace
 
@@ -92,14 +94,17 @@ class Runs:
         private_directory(log.parent)
         previous = self._store.deployments.latest(environment)
         with log.open("wb") as output:
-            process = await asyncio.create_subprocess_exec(
-                *module_command("core", *arguments),
-                stdin=asyncio.subprocess.DEVNULL,
+            # Not asyncio's: since Python 3.12 it kills a child that outlives the event loop
+            # (asyncio/base_subprocess.py, `BaseSubprocessTransport.__del__`).
+            process = subprocess.Popen(  # noqa: ASYNC220
+                module_command("core", *arguments),
+                stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=output,
                 start_new_session=True,
                 env=os.environ | {"GONDOLIER_HOME": str(self._store.home), CALLER_VARIABLE: self._store.caller},
             )
+        threading.Thread(target=process.wait, daemon=True).start()
         # A process that ends before its deployment is recorded says why in its output.
         while self._store.deployments.latest(environment) == previous:
             if process.returncode is not None:
