@@ -101,7 +101,8 @@ async def test_the_console_closes_its_question_and_says_why(alpha: World, twin: 
     alpha.served.write_kubeconfig(kubeconfig)
 
     async def connect() -> Backend:
-        return Backend(alpha.store)
+        # A home without environments, whose status would start a simulator.
+        return Backend(Store(kubeconfig.with_name("empty-home")))
 
     app = GondolierApp(connect, environ={}, start_options=StartOptions(words=("nodes",)))
     async with app.run_test(size=(160, 30)) as pilot:

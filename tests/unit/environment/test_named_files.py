@@ -2,13 +2,24 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
 
 from core.cli.main import main
+from core.simulator.client import Client
+
+
+@pytest.fixture(autouse=True)
+def home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+    """A home whose simulator is stopped after the test."""
+    monkeypatch.setenv("GONDOLIER_HOME", str(tmp_path / "home"))
+    yield
+    asyncio.run(Client(tmp_path / "home").stop())
 
 
 def document(folder: Path) -> str:
@@ -33,10 +44,7 @@ def document(folder: Path) -> str:
 
 
 @pytest.mark.parametrize("command", ["plan", "deploy"])
-def test_every_file_that_cannot_be_used_is_told_before_anything_is_made(
-    command: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setenv("GONDOLIER_HOME", str(tmp_path / "home"))
+def test_every_file_that_cannot_be_used_is_told_before_anything_is_made(command: str, tmp_path: Path) -> None:
     (tmp_path / "empty").touch()
     (tmp_path / "pull").write_bytes("geheimer Schlüssel".encode("latin-1"))
     (tmp_path / "ca.pem").write_bytes(b"<html>")
