@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import groupby
 
@@ -74,13 +74,22 @@ def catalogue_heading(environment: str, filter: CatalogueFilter, count: int) -> 
 
 def categories(entries: Sequence[Entry]) -> list[tuple[str, int]]:
     """The categories with their number of entries."""
-    return sorted(Counter(entry.category for entry in entries).items())
+    return sorted(_count_ignoring_case([entry.category] for entry in entries))
 
 
 def tags(entries: Sequence[Entry]) -> list[tuple[str, int]]:
     """The tags with their number of entries, the most frequent first."""
-    counts = Counter(tag for entry in entries for tag in entry.tags)
-    return sorted(counts.items(), key=lambda pair: (-pair[1], pair[0].lower()))
+    counts = _count_ignoring_case(entry.tags for entry in entries)
+    return sorted(counts, key=lambda pair: (-pair[1], pair[0].lower()))
+
+
+def _count_ignoring_case(names_by_entry: Iterable[Sequence[str]]) -> list[tuple[str, int]]:
+    """Each name in its most frequent spelling, with its number of entries; the filter also ignores case."""
+    spellings: defaultdict[str, Counter[str]] = defaultdict(Counter)
+    for names in names_by_entry:
+        for lowered, name in {name.lower(): name for name in names}.items():
+            spellings[lowered][name] += 1
+    return [(counts.most_common(1)[0][0], counts.total()) for counts in spellings.values()]
 
 
 def row_details(row: CatalogueRow | None, width: int, glyphs: Glyphs) -> list[Line]:

@@ -167,6 +167,21 @@ def test_entries_are_listed_under_their_categories() -> None:
     assert tags(entries())[0][1] >= tags(entries())[-1][1]
 
 
+def test_each_tag_is_listed_once_with_the_number_of_entries_that_its_filter_finds() -> None:
+    listed = tags(entries())
+    assert len({tag.lower() for tag, _ in listed}) == len(listed)
+    assert listed == [(tag, len(entries(tag=tag))) for tag, _ in listed]
+
+
+def test_tags_and_categories_are_counted_whatever_their_case() -> None:
+    spellings = [("caches", ("Fast", "FAST")), ("Caches", ("fast",)), ("Caches", ("fast", "small"))]
+    mixed = [
+        entry_of("redis").model_copy(update={"category": category, "tags": names}) for category, names in spellings
+    ]
+    assert tags(mixed) == [("fast", 3), ("small", 1)]
+    assert categories(mixed) == [("Caches", 3)]
+
+
 def test_the_details_list_parameters_and_included_applications() -> None:
     text = "\n".join(map(plain, row_details(CatalogueRow("", entry_of("grafana")), 90, ASCII)))
     assert "grafana/grafana:" in text
