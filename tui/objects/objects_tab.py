@@ -22,16 +22,15 @@ from tui.objects.object_view import ObjectView, contents_view
 from tui.objects.objects_heading import TableStatus, objects_heading, placeholder
 from tui.objects.reason_line import ReasonLine
 from tui.objects.table_filter import CHUNK, TableFilter
+from tui.objects.table_saving import save_table
 from tui.objects.usage_columns import USAGE_TITLES
 from tui.state.shared import SharedState, describe_error
 from tui.state.tree import LineKey, TreeLine
-from tui.terminal.saving import save
 from tui.widgets.background_work import start_opening, start_worker
 from tui.widgets.messages import BookmarkRequested, Notice, ObjectOpened, SelectionChanged, ViewOpening
 from tui.widgets.prompt_line import Prompt, PromptLine, show_prompt
 from tui.widgets.strip_line import StripLine
 from tui.widgets.table import Column, Table
-from tui.widgets.table_columns import table_text
 from tui.widgets.table_lines import TableLines
 from tui.widgets.table_view import TableView
 from tui.widgets.text import Line
@@ -298,13 +297,9 @@ class ObjectsTab(PaneTab):
     # Columns and namespaces
 
     async def action_columns(self) -> None:
-        from tui.dialogs.choose import Choice, ChooseScreen
+        from tui.objects.table_choices import columns_dialog
 
-        table = self.lines.table
-        choices = [Choice(column.title, column.title) for column in table.columns[1:]]
-        visible_titles = frozenset(column.title for column in table.columns) - table.hidden
-        screen = ChooseScreen(self.shared, "Columns", choices, chosen=visible_titles)
-        self.app.push_screen(screen, self._show_columns)
+        self.app.push_screen(columns_dialog(self.shared, self.lines.table), self._show_columns)
 
     def _show_columns(self, titles: Sequence[str] | None) -> None:
         if titles is None or self._listing is None:
@@ -321,19 +316,14 @@ class ObjectsTab(PaneTab):
             start_opening(self, partial(self._choose_namespaces, self.view), "namespaces")
 
     async def _choose_namespaces(self, view: ObjectView) -> None:
-        from tui.dialogs.choose import Choice, ChooseScreen
+        from tui.objects.table_choices import list_namespaces, namespaces_dialog
 
         try:
-            names_by_cluster = [
-                await self.shared.backend().tables.namespaces(cluster) for cluster in view.query.clusters
-            ]
+            names = await list_namespaces(self.shared, view.query)
         except Exception as error:
             self.post_message(Notice(describe_error(error)))
             return
-        names = sorted({name for cluster_names in names_by_cluster for name in cluster_names})
-        chosen = frozenset(view.query.namespaces) or frozenset(names)
-        screen = ChooseScreen(self.shared, "Namespaces", [Choice(name, name) for name in names], chosen=chosen)
-        selected = await self.app.push_screen_wait(screen)
+        selected = await self.app.push_screen_wait(namespaces_dialog(self.shared, view.query, names))
         if selected:
             self.show_namespaces(() if len(selected) == len(names) else tuple(selected))
 
@@ -346,22 +336,14 @@ class ObjectsTab(PaneTab):
     # Copy, save and bookmark
 
     def action_copy(self) -> None:
-        rows = [row for row in self.lines.chosen if isinstance(row, LiveRow)]
-        if rows:
+        if rows := [row for row in self.lines.chosen if isinstance(row, LiveRow)]:
             self.app.copy_to_clipboard("\n".join(row.name for row in rows))
             summary = rows[0].name if len(rows) == 1 else f"{len(rows)} names"
             self.post_message(Notice(f"copied: {summary}", "ready"))
 
     def action_save(self) -> None:
-        if self.view is None:
-            return
-        text = table_text(self.lines.table, self.shared.clock())
-        try:
-            path = save(self.view.query.resource, "tsv", self.shared.clock(), text.splitlines())
-        except Exception as error:
-            self.post_message(Notice(describe_error(error)))
-            return
-        self.post_message(Notice(f"saved: {path}", "ready"))
+        if self.view is not None:
+            self.post_message(save_table(self.lines.table, self.view.query.resource, self.shared.clock()))
 
     def action_bookmark(self) -> None:
         if self.view is not None:
