@@ -1,4 +1,4 @@
-"""Everything of Gondolier but the screen.
+"""All of Gondolier except the console.
 
 Front ends know only `core.api`, which `core.opening` opens; `docs/architecture.md` describes the packages behind it.
 """

@@ -1,4 +1,4 @@
-"""The kinds of Kubernetes itself, to distinguish them from custom kinds of the same name, such as Longhorn's Node."""
+"""Kubernetes' built-in kinds, to distinguish them from custom kinds of the same name, such as Longhorn's Node."""
 
 from __future__ import annotations
 

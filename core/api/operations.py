@@ -14,7 +14,7 @@ Result = Literal["running", "succeeded", "failed", "cancelled", "interrupted"]
 
 
 class Unconfirmed(Refusal):
-    """A guardrail asks the user to type `text`; `removed` are the objects that it guards, beside the targets."""
+    """A guardrail asks the user to type `text`; `removed` are the objects that it guards, besides the targets."""
 
     def __init__(self, title: str, text: str, removed: Sequence[Target] = ()) -> None:
         reason = f", because this removes {removed[0]}" if removed else ""

@@ -1,4 +1,4 @@
-"""Lookups that all parts of the backend share; each says why it finds nothing."""
+"""Lookups that all parts of the backend share; each raises an error that names what is missing."""
 
 from __future__ import annotations
 
@@ -150,7 +150,7 @@ class Records:
     def require_writable(self, environment: str) -> None:
         """Raises `Refusal` where the environment is read-only."""
         if self.store.values.get(environment, "", READ_ONLY, False):
-            fix = f"`gondolier read-only {environment} off` lets it be changed again"
+            fix = f"`gondolier read-only {environment} off` makes it writable again"
             raise Refusal(f"environment {environment} is read-only", fix=fix)
 
     def refuse_guarded(self, name: str, environment: str, place: str) -> None:

@@ -1,4 +1,4 @@
-"""All that commands print: text, which is cleaned, data, which is not, and the report of a run."""
+"""The output of commands: sanitized text, unmodified data, and the report of a run."""
 
 from __future__ import annotations
 

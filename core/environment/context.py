@@ -127,7 +127,7 @@ class EnvironmentContext:
             *(self._gather_facts(component, nodes) for component, nodes in self.components_with_nodes()),
         )
         leaving = {node.name for cluster in self.clusters.values() for node in cluster.blueprint.layout.leaving}
-        # An inventory cannot tell that a machine is dead: one that was taken out of it and does not answer is.
+        # An inventory has no power state: a machine counts as lost if it was removed from it and does not answer.
         for name in (self.former & leaving & self.machines.keys()) - self.facts.keys():
             self.machines[name] = replace(self.machines[name], status="error")
 
@@ -363,10 +363,10 @@ class EnvironmentContext:
             ),
         )
 
-    async def _inspect_host(self, host: InventoryHost, spec: MachineSpec, patience: float) -> HostFacts:
+    async def _inspect_host(self, host: InventoryHost, spec: MachineSpec, timeout: float) -> HostFacts:
         """Inspect a host that is to become a machine; see `core.providers.inventory.provider.InspectHost`."""
         connection = await self.connections.get(host_connection_name(host.name))
-        await connection.wait(patience)
+        await connection.wait(timeout)
         facts = await inspect_host(host.name, connection)
         self.ownership.require_ownership(spec.component, spec.name, host.name, facts)
         return facts

@@ -1,4 +1,4 @@
-"""Tables of live objects, and what the console needs beside them. Opened first, so this module imports little."""
+"""Tables of live objects, and the related calls of the console. Opened first, so this module imports little."""
 
 from __future__ import annotations
 

@@ -115,7 +115,7 @@ def is_same_machine(own_mark: Mark, facts: HostFacts) -> bool:
 
 
 def desired_mark(own_mark: Mark, facts: HostFacts) -> Mark:
-    """The desired mark; a higher term tells the previous home that the environment has moved."""
+    """The desired mark; a higher `term` (the import counter) shows the previous home that the environment has moved."""
     current = read_mark(facts.mark)
     if current is None:
         return own_mark

@@ -102,7 +102,7 @@ async def test_letters_of_other_keyboards_are_text_in_a_prompt(console: Open) ->
 async def test_a_letter_without_a_position_says_why_nothing_happens(console: Open) -> None:
     async with console() as driven:
         await burst(driven, "中")
-        assert driven.notice == "中 is not a key of any action; ? lists the keys"
+        assert driven.notice == "中 is not bound to an action; ? lists the keys"
 
 
 async def test_letters_typed_before_the_prompt_opens_go_to_the_prompt(console: Open) -> None:

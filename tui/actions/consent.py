@@ -43,7 +43,7 @@ def loss_question(environment: str, losses: Sequence[Loss]) -> Question:
     if len(lines) > _MAX_LISTED:
         sentences.append((f"and {len(lines) - _MAX_LISTED} more", "dim"))
     sentences.append(("Type each name to accept its loss.", "text"))
-    return Question(f"Lost for good in {environment}", sentences, "Accept and go on", defaults_to_no=True)
+    return Question(f"Lost for good in {environment}", sentences, "Accept and continue", defaults_to_no=True)
 
 
 def loss_fields(losses: Sequence[Loss]) -> list[Field]:

@@ -94,7 +94,7 @@ def command_question(offer: Offer, run: str) -> Question:
 
 def removal_question(offer: Offer, removed: Sequence[Target]) -> Question:
     """The confirmation of what an action would remove besides its targets."""
-    warning: list[tuple[str, Tone]] = [("This also removes objects that a guardrail holds for:", "warn")]
+    warning: list[tuple[str, Tone]] = [("This also removes objects that a guardrail protects:", "warn")]
     sentences = [*warning, *_named(removed)] if removed else _named(offer.selection.objects)
     return Question(f"{offer.action.title}: {offer.target}", sentences, offer.action.title, defaults_to_no=True)
 

@@ -108,7 +108,7 @@ class KubeContexts:
         screen.action_retry()
         names = ", ".join(f"@{status.name} ({status.server})" for status in moved)
         screen.show_notice(
-            Notice(f"{names} is another server or authority now: its views were restarted or closed", "degraded")
+            Notice(f"{names} now has another server or authority: its views were restarted or closed", "degraded")
         )
 
     async def _settle(self) -> None:

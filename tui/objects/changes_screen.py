@@ -1,4 +1,4 @@
-"""The page of what changed lately: in namespaces, in clusters, or about one object."""
+"""The page of recent changes: in namespaces, in clusters, or about one object."""
 
 from __future__ import annotations
 

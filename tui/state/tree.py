@@ -23,7 +23,7 @@ from tui.widgets.health import (
 )
 
 PAGE = 1000
-"""Children of a line that are shown at once, at most."""
+"""The maximum number of a line's children that are shown at a time."""
 
 MORE = "…"
 """The last part of the key of the placeholder for hidden lines."""

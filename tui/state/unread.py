@@ -1,4 +1,4 @@
-"""Names what could not be read in some clusters."""
+"""Describes the kinds that could not be read in each cluster."""
 
 from __future__ import annotations
 

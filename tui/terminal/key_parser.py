@@ -1,4 +1,4 @@
-"""Reads the escape key also where other keys follow it at once."""
+"""Recognizes the escape key even if other keys follow it immediately."""
 
 from __future__ import annotations
 

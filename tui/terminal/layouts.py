@@ -1,4 +1,4 @@
-"""Keys of keyboards that write other letters than Latin ones.
+"""Maps the keys of non-Latin keyboard layouts to Latin keys.
 
 The letters of the first two levels are those of xkeyboard-config 2.35.1 (symbols/ru, symbols/gr, …, whose names stand
 behind the languages), in the order of the keys of symbols/us; ASCII characters are left out.

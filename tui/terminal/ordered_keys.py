@@ -82,7 +82,7 @@ class OrderedKeysApp(App[None], inherit_bindings=False):
             if self._settling is None:
                 self._settling = asyncio.create_task(self._settle())
             if isinstance(event, Key) and not (keeps_focus or event.key.isascii() or is_bound(self.screen, event.key)):
-                text = f"{event.character or event.key} is not a key of any action; ? lists the keys"
+                text = f"{event.character or event.key} is not bound to an action; ? lists the keys"
                 self.screen.post_message(Notice(text, "unknown"))
             await super().on_event(event)
 

@@ -1,4 +1,4 @@
-"""The interface for the trash: the keys and snapshots of what is gone."""
+"""The interface for the trash: the keys and snapshots of removed environments and clusters."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the present user may do in a namespace."""
+"""What the current user may do in a namespace."""
 
 from __future__ import annotations
 

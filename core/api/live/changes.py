@@ -1,4 +1,4 @@
-"""What changed in clusters lately: queries, changes and their timeline."""
+"""Recent changes in clusters: queries, changes and their timeline."""
 
 from __future__ import annotations
 

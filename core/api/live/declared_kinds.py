@@ -1,4 +1,4 @@
-"""Which kinds hold what users declare, and which only repeat it or record what happened."""
+"""Classifies kinds: declared by users, derived by controllers, or records of events."""
 
 from __future__ import annotations
 

@@ -87,9 +87,10 @@ class Restores:
         if backup is not None and self._store.environments.get(name) is None:
             backup.refuse(self._store, recreate_machines=True)
             return [
-                f"environment {name} is not here: it is made from the file, with its keys and the state of that time",
+                f"environment {name} is not in this home: it is recreated from the file, "
+                "with its keys and the state of that time",
                 "machines that it still has elsewhere are taken over and lose what was changed since; "
-                "others are made anew",
+                "others are recreated",
                 *volume_notes(source),
             ]
         self._refuse_forbidden(name)
@@ -185,7 +186,7 @@ class Restores:
         """What a recovery would do, in sentences. Raises the `Refusal` that it would."""
         async with self._recoverable(environment, cluster, accepted) as (_, consent):
             return [
-                f"etcd of {cluster} begins anew with the latest state that one of its remaining members has",
+                f"etcd of {cluster} restarts from the latest state among its remaining members",
                 *loss_lines(consent.planned),
                 "these machines must not come back with their data before a deployment has reached them",
             ]
@@ -193,7 +194,7 @@ class Restores:
     async def recover(
         self, environment: str, cluster: str, printer: Printer, accepted: Collection[str] = ()
     ) -> Outcome:
-        """Start the etcd of a cluster without a quorum anew from what is left; drafts stay as they are."""
+        """Restart the etcd of a cluster without a quorum from its remaining members; drafts stay as they are."""
         async with self._recoverable(environment, cluster, accepted) as (context, consent):
             stages = _with_warnings(_loss_warnings(consent), recovery_stages(context, cluster))
             with self._records.journal.entry("restore", environment=environment, subject=environment) as entry:
@@ -210,7 +211,7 @@ class Restores:
             await refuse_recovery(cluster)
             await preflight(context)
             away = ", ".join(lost_voters(cluster)) or "none"
-            text = f"away: {away}; changes that only they had are lost, as a rule those of the last moment"
+            text = f"unreachable: {away}; changes that only they had are lost, usually the last few writes"
             yield context, await self._consent(environment, [Loss("cluster", name, text)], accepted)
 
     async def _consent(self, environment: str, losses: Sequence[Loss], accepted: Collection[str]) -> Consent:

@@ -149,7 +149,7 @@ class Runs:
         await self._spawn(environment, "destroy", environment, "--yes")
 
     async def removal(self, environment: str, action: str = "destroy") -> Sequence[str]:
-        # So that nobody types a name in vain.
+        # Refuse now, before the user is asked to type any names.
         refuse_removal(self._records, environment, action)
         require_no_active_run(self._store, environment)
         return removal_lines(self._records, environment)

@@ -57,7 +57,7 @@ def _not_accepted(environment: str, missing: Sequence[Loss], losses: Sequence[Lo
     reason = "it is protected, and this would be lost for good:" if protected else "these losses were not accepted:"
     message = "\n".join([reason, *(f"  {line}" for line in loss_lines(missing)), "nothing was changed"])
     return NotAccepted(
-        message, where=environment, fix=f"to go on, repeat the command with `{accepting_options(losses)}`"
+        message, where=environment, fix=f"to continue, repeat the command with `{accepting_options(losses)}`"
     )
 
 

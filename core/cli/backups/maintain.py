@@ -1,4 +1,4 @@
-"""`gondolier maintain`: regular care, made for cron and systemd's timers."""
+"""`gondolier maintain`: regular maintenance, for cron and systemd timers."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def maintain(
     passphrase_file: Path | None,
     as_json: bool,
 ) -> None:
-    """Renew ENVIRONMENT's certificates if they end soon, save and tidy etcd, and check all conditions.
+    """Renew ENVIRONMENT's certificates if they expire soon, snapshot and defragment etcd, and check all conditions.
 
     Made for a timer: it asks nothing, and exits with 0 only when all is well.
     """

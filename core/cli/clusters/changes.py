@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 @click.option("--since", default="10m", show_default=True, help="How far back to go: 90s, 10m, 2h, 7d.")
 @json_option
 def changes(places: tuple[str, ...], since: str, as_json: bool) -> None:
-    """List what changed in clusters lately, newest first.
+    """List recent changes in clusters, newest first.
 
     PLACE is ENVIRONMENT, ENVIRONMENT/CLUSTER or @CONTEXT, the last two also with /NAMESPACE.
 
@@ -38,7 +38,7 @@ def changes(places: tuple[str, ...], since: str, as_json: bool) -> None:
 
     async def work(backend: BackendApi) -> list[Timeline]:
         clusters = await backend.live.clusters()
-        queries = [place_query(place, clusters, seconds) for place in places]
+        queries = [changes_query(place, clusters, seconds) for place in places]
         if not queries:
             return [await backend.changes.read(await _default_query(backend, clusters, seconds))]
         return [await _read_named(backend, query) for query in queries]
@@ -75,7 +75,7 @@ async def _default_query(backend: BackendApi, clusters: Sequence[ClusterRef], se
     return ChangesQuery(own_clusters or tuple(context.cluster for context in current), names, seconds=seconds)
 
 
-def place_query(place: str, clusters: Sequence[ClusterRef], seconds: float) -> ChangesQuery:
+def changes_query(place: str, clusters: Sequence[ClusterRef], seconds: float) -> ChangesQuery:
     """The clusters and the namespace that an argument names."""
     if place.startswith(CONTEXT):
         return _context_query(place.removeprefix(CONTEXT), clusters, seconds)

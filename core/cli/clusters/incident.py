@@ -11,7 +11,7 @@ import click
 
 from core.api.live.incidents import Incident
 from core.api.objects import Target
-from core.cli.clusters.changes import place_query
+from core.cli.clusters.changes import changes_query
 from core.cli.output import say
 from core.cli.running import FAILED, run, stop
 
@@ -47,7 +47,7 @@ def incident(place: str, name: str, output: Path | None) -> None:
 
 async def _target(backend: BackendApi, place: str, name: str) -> Target:
     """The object that is named, or the namespace."""
-    query = place_query(place, await backend.live.clusters(), 0)
+    query = changes_query(place, await backend.live.clusters(), 0)
     if len(query.clusters) > 1:
         raise click.UsageError(f"{place} has several clusters: name one of {', '.join(map(str, query.clusters))}")
     cluster, namespace = query.clusters[0], (*query.namespaces, "default")[0]

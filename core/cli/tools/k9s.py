@@ -1,4 +1,4 @@
-"""`gondolier k9s`: prints the user's aliases, hotkeys and plug-ins of k9s as settings."""
+"""`gondolier k9s`: prints the user's k9s aliases, hotkeys and plug-ins as settings."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ Entry = Mapping[str, Any]
 @click.command("k9s")
 @click.argument("directory", type=click.Path(exists=True, file_okay=False, path_type=Path), required=False)
 def k9s(directory: Path | None) -> None:
-    """Print your aliases, hotkeys and plug-ins of k9s as settings for `config.toml`.
+    """Print your k9s aliases, hotkeys and plug-ins as settings for `config.toml`.
 
     DIRECTORY is that of k9s' configuration, by default $K9S_CONFIG_DIR or the usual one.
     """

@@ -1,4 +1,4 @@
-"""Turns the program of a k9s plug-in into a line for the shell in which an object's name is never code.
+"""Converts a k9s plug-in to a shell command that never executes an object's name as code.
 
 k9s pastes names into the arguments (derailed/k9s, internal/view/env.go), and a Role may be called `$(reboot)`. Here
 they are in the environment, from where a shell takes them as data.

@@ -40,9 +40,9 @@ def orphans_(
     yes: bool,
     as_json: bool,
 ) -> None:
-    """List what carries Gondolier's mark in a cloud and belongs to no environment of this home."""
+    """List cloud objects that have Gondolier's ownership mark but belong to no environment of this home."""
     if (region or project) and not clouds:
-        raise click.UsageError("--region and --project are of a cloud that --cloud names")
+        raise click.UsageError("--region and --project apply to a cloud that --cloud names")
     from core.model.schema.providers import OpenStack
 
     providers = [OpenStack(cloud=cloud, region=region, project=project) for cloud in clouds]

@@ -1,4 +1,4 @@
-"""The metadata that travels inside a snapshot's file.
+"""The metadata stored in a snapshot's file.
 
 The label is the comment of an empty gzip member at the start of the file, which stays valid gzip (RFC 1952, 2.2 and
 2.3): any program that unpacks it gets only etcd's snapshot. It holds no key.

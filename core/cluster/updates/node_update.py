@@ -142,7 +142,7 @@ async def _wait_for_workloads(api: Cluster, node: str, workloads: Sequence[str],
     """Wait until the workloads are complete; those with unschedulable pods are reported and skipped."""
     incomplete = await wait_until_complete(api, workloads, WORKLOADS_TIMEOUT)
     if incomplete.unplaced:
-        report(f"no node takes pods of {workload_names(incomplete.unplaced)}: going on without them", "warning")
+        report(f"no node takes pods of {workload_names(incomplete.unplaced)}: continuing without them", "warning")
     if incomplete.waiting:
         raise Trouble(
             f"not complete again after {node} was changed: {workload_names(incomplete.waiting)}",

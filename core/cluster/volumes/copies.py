@@ -1,4 +1,4 @@
-"""Where the data of local volumes really is: on the machines' disks, whatever the PersistentVolumes say.
+"""Finds the data of local volumes on the machines' disks, independently of the PersistentVolumes.
 
 Every copy that a move makes is stamped with the time and the claim's uid, and the one with the latest stamp is the
 data. So neither an interrupted move nor a restored etcd can make an older or an empty directory look current.

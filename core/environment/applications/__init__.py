@@ -1,4 +1,4 @@
-"""What the applications of an environment get from it: their cluster, their variables and recorded endpoints.
+"""The inputs of an environment's applications: their cluster, their variables and recorded endpoints.
 
 The steps that deploy them are in `core.workloads`.
 """

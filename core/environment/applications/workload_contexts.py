@@ -10,7 +10,7 @@ from core.environment.context import EnvironmentContext
 from core.model.ports.endpoint import GatewayAddress
 from core.workloads.pods.context import AddressTimeouts, WorkloadContext
 
-ADDRESS_PATIENCE = AddressTimeouts()
+ADDRESS_TIMEOUTS = AddressTimeouts()
 
 
 def workload_context(context: EnvironmentContext, cluster: ClusterContext) -> WorkloadContext:
@@ -37,7 +37,7 @@ def existing_workload_context(context: EnvironmentContext, existing: ExistingClu
         record=lambda component, endpoints: record_endpoints(context, component, endpoints),
         tenant=existing.tenant,
         publish=existing.provider.publish,
-        address_timeouts=ADDRESS_PATIENCE,
+        address_timeouts=ADDRESS_TIMEOUTS,
     )
 
 

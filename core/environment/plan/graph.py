@@ -347,7 +347,7 @@ async def observed_members(cluster: ClusterContext, assumed_gone: Collection[str
 
 
 async def _list_members_with_retry(cluster: ClusterContext) -> Sequence[Member]:
-    """Ask twice: members that answer are updated one at a time, unreachable ones all at once."""
+    """Probe twice: members that answer are updated one at a time, unreachable ones all at once."""
     with suppress(Trouble, OSError, TimeoutError):
         return await _list_members(cluster)
     await asyncio.sleep(_RETRY_PAUSE)

@@ -99,7 +99,7 @@ def _clear_step(context: EnvironmentContext, requires: frozenset[str]) -> Step:
     cleared = False
 
     async def probe() -> Sequence[Change]:
-        # Only the provider knows what it has beside machines; its removal verifies that nothing is left.
+        # Only the provider knows what it has besides machines; its removal verifies that nothing is left.
         return [] if cleared else [Change("delete", f"remaining resources of {context.name}")]
 
     async def apply(changes: Sequence[Change], report: Report) -> None:

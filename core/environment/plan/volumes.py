@@ -1,4 +1,4 @@
-"""What the local volumes of an environment's clusters mean for its deployments and scalings."""
+"""The steps and checks that local volumes add to an environment's deployments and scalings."""
 
 from __future__ import annotations
 

@@ -50,7 +50,7 @@ def _restore_environment(store: Store, entry: TrashEntry, directory: Path) -> li
         _restore_files(store, name, directory)
         store.import_environment(rows)
         if entry.reason == "abandoned":
-            return [f"environment {name} is back with its keys: `gondolier status {name}` shows how it is"]
+            return [f"environment {name} is back with its keys: `gondolier status {name}` shows its state"]
         _finish_destruction(store, name)
         store.drafts.save(name, document, store.caller)
         states = [_request_rebuild(store, name, cluster, directory) for cluster in clusters]

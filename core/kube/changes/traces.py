@@ -1,4 +1,4 @@
-"""Objects as the timeline reads them: who edited them and when, without what it does not need.
+"""Objects reduced to the fields that the timeline needs, such as who edited them and when.
 
 Rows must not refer to the answer that they were decoded from, because watches keep them.
 """

@@ -30,8 +30,8 @@ _MEANINGS = {
     127: "its command does not exist in the image",
     134: "it aborted itself",
     137: "it was killed from outside",
-    139: "it accessed memory that is not its own",
-    143: "it was asked to end",
+    139: "it had a segmentation fault",
+    143: "it was asked to terminate",
 }
 """The usual meanings of exit codes; a signal gives 128 plus its number."""
 
@@ -178,7 +178,7 @@ def crashes(container: PodContainer) -> Iterator[Finding]:
     if ended.reason in ("StartError", "ContainerCannotRun"):
         cause, why = "command", f"cannot start: {_start_error(ended.message)}"
     elif ended.exit_code == 0:
-        cause, why = "ends", "ends by itself, though it should keep running"
+        cause, why = "ends", "exits although it should keep running"
     else:
         meaning = _MEANINGS.get(ended.exit_code, "")
         cause, why = "crash", f"crashes with exit code {ended.exit_code}{f' ({meaning})' * bool(meaning)}"

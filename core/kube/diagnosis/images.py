@@ -32,9 +32,9 @@ _FAULTS: tuple[tuple[str, str, str], ...] = (
     (
         "image-platform",
         r"no match for platform",
-        "its image {image} has no variant for the processor of the node",
+        "its image {image} has no variant for the node's architecture",
     ),
-    ("image-limit", r"toomanyrequests|Too Many Requests", "{registry} limits how often it may be asked for images"),
+    ("image-limit", r"toomanyrequests|Too Many Requests", "{registry} is rate-limiting image pulls"),
     (
         "image-denied",
         r"pull access denied|insufficient_scope",
@@ -56,7 +56,7 @@ _FAULTS: tuple[tuple[str, str, str], ...] = (
         "registry-away",
         r"connection refused|timeout|deadline exceeded|no route to host|unreachable|connection reset|EOF"
         r"|RegistryUnavailable|50[0234] ",
-        "the node does not reach the registry {registry}",
+        "the node cannot reach the registry {registry}",
     ),
     ("disk-full", r"no space left on device", "the disk of the node is full, so its image {image} cannot be stored"),
     ("image-missing", r"not found|manifest unknown|NotFound", "its image {image} does not exist in {registry}"),

@@ -1,4 +1,4 @@
-"""Objects with the fields that rules read, in addition to those of `core.kube.rows`, which tables hold by thousands."""
+"""Objects with the fields that rules read; the rows of `core.kube.rows` omit them to keep tables small."""
 
 from __future__ import annotations
 

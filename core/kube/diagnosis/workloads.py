@@ -22,7 +22,7 @@ _QUOTA = re.compile(r"exceeded quota: ([^,]+), (.*)", re.DOTALL)
 _JOB_ENDS = {
     "BackoffLimitExceeded": "gave up: too many of its pods failed",
     "DeadlineExceeded": "was ended because it ran longer than its deadline",
-    "PodFailurePolicy": "gave up, as its failure policy asks after such a failure",
+    "PodFailurePolicy": "gave up, as its pod failure policy requires",
     "MaxFailedIndexesExceeded": "gave up: too many of its indexes failed",
     "FailedIndexes": "ended, but some of its indexes failed",
 }

@@ -1,4 +1,4 @@
-"""Keeps what open tables see happen, for the timelines of later sessions.
+"""Records the changes that open tables observe, for the timelines of later sessions.
 
 Every table has it, so what interprets and stores changes is imported only when there are some.
 """

@@ -91,7 +91,7 @@ class Debugging:
         try:
             async with recording(self._journal, deletion) as entry:
                 await self._delete(pod)
-                entry.text = f"the debug pod {pod.name}, which an ended console had left, was removed"
+                entry.text = f"the debug pod {pod.name}, left by an earlier console, was removed"
         except Trouble:
             # The journal has the reason.
             return

@@ -1,4 +1,4 @@
-"""Diagnoses of live objects: from the cluster, the last lines of logs, and the machine if it is ours."""
+"""Diagnoses of live objects: from the cluster, the last lines of logs, and the machine if Gondolier manages it."""
 
 from __future__ import annotations
 

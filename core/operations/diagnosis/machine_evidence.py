@@ -65,7 +65,7 @@ async def add_machine_evidence(nodes: NodeAccess, diagnosis: Diagnosis) -> Diagn
     if not node or (node_finding is None and target.cluster.context):
         return diagnosis
     if target.cluster.context:
-        return _with_note(diagnosis, node, "Gondolier did not make this cluster")
+        return _with_note(diagnosis, node, "Gondolier did not create this cluster")
     try:
         report = await _inspect_machine(nodes, target, node, node_finding)
     except Trouble as trouble:

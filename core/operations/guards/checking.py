@@ -1,4 +1,4 @@
-"""The one check before every action on live objects, whoever asks: read-only, guardrails, rights and state."""
+"""The check before every action on live objects, for all callers: read-only, guardrails, rights and state."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Finds what an action would remove beside its target, so that guardrails hold for that, too."""
+"""Finds what an action would remove besides its target, so that guardrails also apply to that."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ Finder = Callable[[Inventory, Target, Arguments], Awaitable[Sequence[Target]]]
 
 
 async def removed_by(cluster: Cluster, action: str, target: Target, arguments: Arguments) -> Sequence[Target]:
-    """What an action removes beside its target, as far as the cluster shows; reads only.
+    """What an action removes besides its target, as far as the cluster shows; reads only.
 
     Raises:
         Trouble: the cluster does not answer.

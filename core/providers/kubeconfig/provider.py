@@ -35,7 +35,7 @@ class ExistingClusterCloud:
         return {}
 
     async def create(self, spec: MachineSpec, report: Report) -> CloudMachine:
-        raise Refusal("a cluster that exists has no machines", where=spec.name)
+        raise Refusal("an existing cluster has no machines", where=spec.name)
 
     async def delete(self, name: str, report: Report) -> None:
         """There is nothing to delete."""

@@ -21,7 +21,7 @@ from core.workloads.tenant import APPLICATION, BY_HAND, ID, MANIFEST, SCOPE, Lab
 CLAIM = "PersistentVolumeClaim"
 
 _PodObject = tuple[str, str, Labels]
-"""Kind and name of one of a pod's objects, and its labels beside those of the pod."""
+"""Kind and name of one of a pod's objects, and its labels in addition to those of the pod."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -68,7 +68,7 @@ class Claims:
         )
         return [
             f"claim {claim['metadata']['name']} is new and starts empty; the data in {unused} is kept, and no pod uses "
-            "it – to go on with that data, name its claim in the application's `volumes`"
+            "it – to keep using that data, name its claim in the application's `volumes`"
             for claim in (await self._missing() if unused else ())
         ]
 
@@ -149,7 +149,7 @@ def _size(manifest: Manifest) -> str:
 
 
 async def _create_claim(cluster: Cluster, manifest: Manifest, tenant: Tenant, report: Report) -> None:
-    """Create a claim and, in a cluster of ours without a storage class for it, a volume on one worker's disk."""
+    """Create a claim and, in a managed cluster without a storage class for it, a volume on one worker's disk."""
     name, storage_class = manifest["metadata"]["name"], manifest["spec"].get("storageClassName")
     classes = await _storage_classes(cluster, manifest)
     if storage_class and classes is not None and storage_class not in classes:

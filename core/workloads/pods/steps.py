@@ -81,7 +81,7 @@ def _steps(
         ("endpoints", f"endpoints of {pod.name}", Endpoints(context, pod), 60.0),
     )
     if context.tenant.is_shared or pod.has_hosts:
-        # In a cluster of ours, "published" is the step that waits for the gateways.
+        # In a cluster that Gondolier created, "published" is the step that waits for the gateways.
         name, deadline = (
             "published" if context.tenant.is_shared else "addresses",
             deadline_for(context.address_timeouts.working),

@@ -137,7 +137,7 @@ def test_the_file_alone_makes_a_destroyed_cluster_again(home: Path, backup: Path
     run(home, "destroy", "lab", "--yes")
     assert not (home / "snapshots" / "lab").exists()
     output = run(elsewhere, "restore", str(backup), answer="lab")
-    assert "environment lab is not here: it is made from the file" in output
+    assert "environment lab is not in this home: it is recreated from the file" in output
     assert with_api(elsewhere, prices) == {"apple": "3"}
     asyncio.run(settled(elsewhere))
 

@@ -111,7 +111,7 @@ async def test_the_console_closes_its_question_and_says_why(alpha: World, twin: 
         await until(pilot, lambda: isinstance(app.screen, AskScreen))
         twin.write_kubeconfig(kubeconfig)
         app.main.feeds.retry()
-        await until(pilot, lambda: f"@sim ({twin.url}) is another" in app.main.query_one(NoticeLine).text)
+        await until(pilot, lambda: f"@sim ({twin.url}) now has another" in app.main.query_one(NoticeLine).text)
         assert app.screen is app.main
         await until(pilot, lambda: any(target.origin.startswith(f"{twin.url} ") for target in app.main.chosen or ()))
         assert not app.main.operations.all

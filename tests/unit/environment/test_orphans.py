@@ -37,7 +37,7 @@ def test_a_project_is_one_of_a_cloud(tmp_path: Path, monkeypatch: pytest.MonkeyP
     monkeypatch.setenv("GONDOLIER_HOME", str(tmp_path))
     invocation = CliRunner().invoke(main, ["orphans", "--project", "lab"])
     assert invocation.exit_code == 2
-    assert "--region and --project are of a cloud that --cloud names" in invocation.output
+    assert "--region and --project apply to a cloud that --cloud names" in invocation.output
 
 
 @pytest.mark.parametrize(("typed", "removed"), [("y\n", []), ("old\nother\n", []), ("old\nnew\n", ["old", "new"])])

@@ -125,7 +125,7 @@ PODS: Mapping[str, tuple[Pod, Facts, str]] = {
     "ends by itself": (
         pod(CRASHING, ended(0, "Completed"), restarts=2),
         FACTS,
-        "web ends by itself, though it should keep running, 2 times, the last 2 min ago",
+        "web exits although it should keep running, 2 times, the last 2 min ago",
     ),
     "pull in an old kubelet's words": (
         pod(waiting("ImagePullBackOff", 'Back-off pulling image "nginx:1.99"'), status={"phase": "Pending"}),

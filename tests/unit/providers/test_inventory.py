@@ -44,7 +44,7 @@ class Hosts:
     def __init__(self, **answers: HostFacts | Refusal | Unreachable) -> None:
         self.answers = answers
 
-    async def inspect(self, inspected: InventoryHost, spec: MachineSpec, patience: float) -> HostFacts:
+    async def inspect(self, inspected: InventoryHost, spec: MachineSpec, timeout: float) -> HostFacts:
         answer = self.answers.get(inspected.name, host())
         if isinstance(answer, Exception):
             raise answer

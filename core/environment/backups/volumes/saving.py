@@ -26,7 +26,7 @@ from core.workloads.docker.engine import open_engine
 from core.workloads.docker.labels import Owner
 from core.workloads.docker.volumes import host_volumes
 
-_FROZEN = "its users stay frozen until it is read, because the machine has no space for a copy"
+_FROZEN = "its consumers stay frozen until it is read, because the machine has no space for a copy"
 
 
 async def find_volumes(context: EnvironmentContext, component: str, report: Report) -> list[Volume]:
@@ -54,7 +54,7 @@ async def _claims(cluster: ClusterContext, report: Report) -> list[Volume]:
     for manifest in await api.list(PERSISTENT_VOLUMES, dict):
         if manifest["metadata"]["name"] not in managed and manifest.get("status", {}).get("phase") == "Bound":
             claim, driver = manifest["spec"]["claimRef"], manifest["spec"].get("csi", {}).get("driver")
-            reason = f"its data is with {driver}" if driver else "Gondolier did not make its volume"
+            reason = f"its data is with {driver}" if driver else "Gondolier did not create its volume"
             report(f"not in the backup: claim {cluster.name}/{claim['namespace']}/{claim['name']}: {reason}", "warning")
     return [
         Volume("claim", cluster.name, local.claim or name, local.node, local.directory, name)
@@ -96,7 +96,7 @@ async def _save_group(context: EnvironmentContext, group: Sequence[Volume], arch
 
     async def require_no_new_consumer() -> None:
         if await consumers() - frozen:
-            raise Trouble(f"{group[0].title} got another user while it was read", fix="try again")
+            raise Trouble(f"{group[0].title} got a new consumer while it was read", fix="try again")
 
     connection, frozen = await context.connections.get(group[0].machine), await consumers()
     async with freeze_consumers(connection, frozen, group) as copied:
