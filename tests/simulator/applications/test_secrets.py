@@ -100,7 +100,7 @@ async def views_of(lab: Applications) -> dict[str, str]:
     return {
         "plan": json.dumps(await lab.plan()),
         "report": "\n".join(lab.report.texts),
-        "history": json.dumps(history),
+        "history": repr(history),
         "status": repr(await backend.environments.status("lab")),
         "endpoints": repr(await backend.environments.endpoints("lab")),
         "journal": repr(await backend.journal.find(JournalQuery())),
