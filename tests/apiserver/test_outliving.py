@@ -15,6 +15,8 @@ from tests.apiserver.kubelet import run_pods
 from tests.outliving import DEFINITION, STORAGE, STORIES, Object, Stage, claim, manifest, raw
 from tests.simulator.lab import Lab
 
+pytestmark = pytest.mark.long
+
 SPACE = "outliving"
 
 

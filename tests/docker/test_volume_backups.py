@@ -12,6 +12,8 @@ from core.environment.backups.importing import UnlockedExport, verify_checksum
 from core.environment.backups.volume_index import saved_volumes
 from tests.docker.conftest import ENVIRONMENT, DockerLab
 
+pytestmark = pytest.mark.long
+
 WRITER: dict[str, Any] = {
     "name": "writer",
     "image": "nginx:1.29",

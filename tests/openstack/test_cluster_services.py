@@ -20,6 +20,8 @@ from tests.openstack.driving import ContextWithoutSsh
 from tests.openstack.fake_services import Objects, in_catalog
 from tests.openstack.project import Lines, Project
 
+pytestmark = pytest.mark.long
+
 
 @pytest.fixture
 def objects(project: Project) -> Iterator[Objects]:

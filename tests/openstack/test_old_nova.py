@@ -16,6 +16,8 @@ from tests.openstack.command_line import gondolier, list_orphans
 from tests.openstack.documents import environment
 from tests.openstack.project import Project
 
+pytestmark = pytest.mark.long
+
 
 @pytest.fixture
 def old(project: Project, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Project:

@@ -12,6 +12,8 @@ from tests.openstack.command_line import gondolier, list_orphans
 from tests.openstack.inventory import inventory
 from tests.openstack.project import Project
 
+pytestmark = pytest.mark.long
+
 
 def test_an_abandoned_environment_is_listed_and_removed(project: Project, baseline: dict[str, list[str]]) -> None:
     project.deployed()

@@ -9,6 +9,8 @@ import pytest
 from tests.openstack.documents import environment
 from tests.openstack.project import Project
 
+pytestmark = pytest.mark.long
+
 
 @pytest.fixture
 def keeping(project: Project) -> Iterator[Project]:

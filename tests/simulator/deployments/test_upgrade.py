@@ -46,7 +46,7 @@ async def test_an_upgrade_shows_versions_and_removals_first(old: Path, minor: st
         await lab.backend.documents.apply(document(minor), "lab.yaml")
         step = upgrade(await lab.plan())
         assert f"→ {versions['kubernetes']}" in step["changes"][0]["subject"]
-        assert any(f"Kubernetes {minor} ends" in text for text in step["advice"])
+        assert any(f"Kubernetes {minor} removes" in text for text in step["advice"])
         outcome = await lab.deploy()
         assert outcome.good, lab.report.texts
         assert any(text.startswith("etcd: the snapshot from") for text in lab.report.texts)
