@@ -120,9 +120,8 @@ class FakeLive:
     @asynccontextmanager
     async def listing(self, query: TableQuery) -> AsyncIterator[FakeListing]:
         self._call("listing", query)
-        if query.resource not in self.listings:
-            raise Refusal(f"the cluster has no kind {query.resource}")
-        yield self.listings[query.resource]
+        name = query.resource
+        yield self.listings.get(name) or self.listings[(await self.kind(query.clusters[0], name)).resource]
 
     async def rights(self, questions: Sequence[tuple[ClusterRef, Right]]) -> Rights:
         self._call("rights")

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from core.api.objects import Target
 from core.kube.tables.kinds import DEPLOYMENT, REPLICA_SET
 from core.support.errors import Refusal
@@ -61,6 +63,7 @@ async def test_a_saved_port_forward_says_that_its_port_is_in_use(console: Open, 
         await driven.until(lambda: not saved.all())
 
 
+@pytest.mark.usefixtures("live_objects")
 async def test_one_key_cycles_through_the_views_of_a_workspace(console: Open, fake: FakeBackend) -> None:
     async with console() as driven:
         driven.main.shared.workspaces = {"shop": ("pods default", ":nodes")}

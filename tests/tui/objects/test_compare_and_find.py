@@ -157,6 +157,7 @@ async def test_two_marked_objects_are_compared_with_each_other(console: Open, fa
         assert compared(fake) == [(ALPHA, "queue"), (ALPHA, "web")]
 
 
+@pytest.mark.usefixtures("live_objects")
 async def test_a_namespace_is_compared_between_two_clusters(console: Open, fake: FakeBackend) -> None:
     async with console() as driven:
         await driven.until(lambda: len(driven.main.shared.all_clusters) == 2)
