@@ -6,6 +6,7 @@ import asyncio
 import shutil
 import signal
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -21,6 +22,20 @@ from tests.simulator.home import Home
 from tests.simulator.lab import Lab
 
 DATABASE = "gondolier.db"
+START_A_RUN_AND_EXIT = """
+import asyncio, pathlib, sys
+from core.backend import Backend
+from core.store.store import Store
+
+async def main():
+    with Store(pathlib.Path(sys.argv[1])) as store:
+        backend = Backend(store)
+        await backend.runs.deploy("lab")
+        await backend.close()
+
+asyncio.run(main())
+"""
+"""What the console does if it is left at once. `tests/pythons` runs it too: 3.12 changed how asyncio ends children."""
 
 
 async def test_a_second_run_is_refused_with_the_first_ones_process(lab: AdminLab) -> None:
@@ -61,7 +76,8 @@ def _interrupted(run: subprocess.Popen[str]) -> str:
 
 async def test_a_run_of_the_console_goes_on_without_it_and_is_followed_from_elsewhere(lab: AdminLab) -> None:
     await lab.inject("slow-machine", parameters={"latency_ms": 10})
-    await Backend(lab.backend.store).runs.deploy("lab")
+    console = [sys.executable, "-c", START_A_RUN_AND_EXIT, str(lab.home)]
+    await asyncio.to_thread(subprocess.run, console, env=Home(lab.home).environ, check=True)
     with Store(lab.home) as store:
         lines = []
         async for event in Backend(store).runs.events("lab"):
