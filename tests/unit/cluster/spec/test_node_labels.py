@@ -7,6 +7,7 @@ from typing import Any
 from core.cluster.spec.layout import Node
 from core.cluster.spec.node_labels import ROLE_TAINTS, label_changes, registration_arguments
 from core.model.schema.cluster import KubernetesCluster
+from core.providers.base import CloudMachine
 
 GPU = {"key": "gpu", "value": "true", "effect": "NoSchedule"}
 NOT_READY = {"key": "node.kubernetes.io/not-ready", "effect": "NoSchedule"}
@@ -71,3 +72,12 @@ def test_the_taint_of_a_control_plane_is_removed_only_by_an_empty_list() -> None
     none = merged(tainted, label_changes(cluster(taints=[]), CONTROL, tainted)[1])
     assert none["spec"]["taints"] == []
     assert merged(none, label_changes(cluster(), CONTROL, none)[1])["spec"]["taints"] == [role_taint]
+
+
+def test_a_new_worker_gets_its_role_together_with_its_provider_id() -> None:
+    # Load balancers select members by the role, but of the two only a new provider id makes their controller look
+    # again (k8s.io/cloud-provider v0.36.0, controllers/service/controller.go, `shouldSyncUpdatedNode`).
+    machine = CloudMachine("gpu-1", "1", "running", "10.0.0.5", provider_id="openstack:///1")
+    _, patch = label_changes(cluster(), POOL, {"metadata": {"resourceVersion": "7"}, "spec": {}}, machine)
+    assert patch["metadata"]["labels"]["node-role.kubernetes.io/worker"] == ""
+    assert patch["spec"]["providerID"] == "openstack:///1"
