@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from typing import Any
 
 import msgspec
@@ -40,6 +41,21 @@ def _short_pauses(monkeypatch: pytest.MonkeyPatch) -> None:
 def report(api: FakeApi) -> Lines:
     api.put(NODE, {"kind": "Node", "metadata": {"name": "kube-2"}, "spec": {}})
     return Lines()
+
+
+@pytest.fixture
+def deadline(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> float:
+    """A deadline that passes as soon as an eviction is answered, however slow the computer is."""
+    evict, seconds = cluster.evict, 30
+
+    async def evict_and_advance_the_clock(*arguments: Any, **options: Any) -> None:
+        try:
+            await evict(*arguments, **options)
+        finally:
+            monkeypatch.setattr(asyncio.get_running_loop(), "time", lambda: time.monotonic() + seconds)
+
+    monkeypatch.setattr(cluster, "evict", evict_and_advance_the_clock)
+    return seconds
 
 
 def _of(kind: str, name: str, **metadata: Any) -> Object:
@@ -87,18 +103,22 @@ async def test_an_eviction_is_retried_until_the_budget_allows_it(api: FakeApi, c
     assert len(api.asked("POST", "/eviction")) == 4
 
 
-async def test_a_blocked_drain_names_pod_and_budget(api: FakeApi, cluster: Cluster, report: Lines) -> None:
+async def test_a_blocked_drain_names_pod_and_budget(
+    api: FakeApi, cluster: Cluster, report: Lines, deadline: float
+) -> None:
     api.put(f"{PODS}/web", pod("web"))
     api.budgets["web"] = "The disruption budget web-budget needs 2 healthy pods and has 2 currently"
     with pytest.raises(Trouble, match=r"default/web.*web-budget"):
-        await drain(cluster, "kube-2", report, deadline=0.2)
+        await drain(cluster, "kube-2", report, deadline=deadline)
     assert f"{PODS}/web" in api.objects
 
 
-async def test_force_deletes_pods_after_the_deadline(api: FakeApi, cluster: Cluster, report: Lines) -> None:
+async def test_force_deletes_pods_after_the_deadline(
+    api: FakeApi, cluster: Cluster, report: Lines, deadline: float
+) -> None:
     api.put(f"{PODS}/web", pod("web"))
     api.budgets["web"] = "The disruption budget web-budget needs 2 healthy pods and has 2 currently"
-    await drain(cluster, "kube-2", report, deadline=0.2, force=True)
+    await drain(cluster, "kube-2", report, deadline=deadline, force=True)
     assert f"{PODS}/web" not in api.objects
     assert "default/web is deleted regardless" in report.warnings()
 
@@ -120,11 +140,13 @@ async def test_a_steady_drain_leaves_every_workload_a_replica(api: FakeApi, clus
     assert not {f"{PODS}/a", f"{PODS}/b"} & api.objects.keys()
 
 
-async def test_a_pod_that_does_not_terminate_is_named(api: FakeApi, cluster: Cluster, report: Lines) -> None:
+async def test_a_pod_that_does_not_terminate_is_named(
+    api: FakeApi, cluster: Cluster, report: Lines, deadline: float
+) -> None:
     api.put(f"{PODS}/web", pod("web"))
     api.lingering.add("web")
     with pytest.raises(Trouble, match=r"default/web.*has not reported that it ended"):
-        await drain(cluster, "kube-2", report, deadline=0.2)
+        await drain(cluster, "kube-2", report, deadline=deadline)
 
 
 async def test_pods_without_a_controller_are_only_deleted_by_force(
