@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any
 
 from core.api.status import ConditionStatus, EtcdStatus, MemberStatus, NodeStatus, Truth
@@ -19,6 +20,7 @@ from core.cluster.etcd.maintenance import Alarm, describe_alarm, list_alarms
 from core.cluster.etcd.quorum_recovery import describe_lost_quorum, lost_voters
 from core.cluster.health.certificate_expiry import certificates_condition, first_to_expire, observe_certificates
 from core.cluster.health.node_status import node_status, pressure_warnings
+from core.cluster.health.slow_members import wait_for_slow_members
 from core.cluster.spec.key_rotation import unfinished_rotations
 from core.cluster.spec.layout import Node
 from core.cluster.spec.membership import Member, quorum, tolerance
@@ -68,17 +70,15 @@ def _missing(conditions: Iterable[ConditionStatus]) -> list[Change]:
 
 async def recheck_conditions(context: ClusterContext, before: Sequence[Change]) -> list[Change]:
     """The conditions in `before` that still fail; the rest are skipped, as they run commands on every machine."""
-    names = [change.subject for change in before if change.subject in _CHECKS]
-    return _missing(condition for condition, _ in await _run_checks(context, names, DEPLOYMENT_CHECK_TIMEOUT))
+    failed = {change.subject for change in before}
+    checks = {name: check for name, check in _DEPLOYMENT_CHECKS.items() if name in failed}
+    return _missing(condition for condition, _ in await _run_checks(context, checks, DEPLOYMENT_CHECK_TIMEOUT))
 
 
 async def observe_cluster(context: ClusterContext, *, deploying: bool = False) -> ClusterObservation:
-    """Run all checks at once; a check without an answer gives an `Unknown` condition, never an error.
-
-    Deployments leave out the versions: their steps compare the programs themselves, or keep them on purpose.
-    """
-    names = [name for name in _CHECKS if not deploying or name != "VersionsMatch"]
-    results = await _run_checks(context, names, DEPLOYMENT_CHECK_TIMEOUT if deploying else CHECK_TIMEOUT)
+    """Run all checks at once; a check without an answer gives an `Unknown` condition, never an error."""
+    checks, seconds = (_DEPLOYMENT_CHECKS, DEPLOYMENT_CHECK_TIMEOUT) if deploying else (_CHECKS, CHECK_TIMEOUT)
+    results = await _run_checks(context, checks, seconds)
     nodes, etcd, network, dns, gateways, certificates, volumes, *optional_checks = results
     dns_condition = [dns[0]] if context.blueprint.cluster.dns else []
     conditions = [
@@ -117,10 +117,11 @@ def ready_condition(conditions: Sequence[ConditionStatus]) -> ConditionStatus:
 
 
 CheckResult = tuple[ConditionStatus, object]
+Checks = Mapping[str, Callable[[ClusterContext], Awaitable[CheckResult]]]
 
 
-async def _run_checks(context: ClusterContext, names: Iterable[str], seconds: float) -> list[CheckResult]:
-    return await asyncio.gather(*(_run_check(name, _CHECKS[name](context), seconds) for name in names))
+async def _run_checks(context: ClusterContext, checks: Checks, seconds: float) -> list[CheckResult]:
+    return await asyncio.gather(*(_run_check(name, check(context), seconds) for name, check in checks.items()))
 
 
 async def _run_check(name: str, check: Awaitable[CheckResult], seconds: float) -> CheckResult:
@@ -177,7 +178,7 @@ def _declared_nodes(context: ClusterContext) -> tuple[NodeStatus, ...]:
     )
 
 
-async def _check_etcd(context: ClusterContext) -> CheckResult:
+async def _check_etcd(context: ClusterContext, *, patient: bool = False) -> CheckResult:
     try:
         async with asyncio.timeout(CHECK_TIMEOUT - 1):
             members, alarms = await context.ask_voter(_members_and_alarms)
@@ -188,6 +189,8 @@ async def _check_etcd(context: ClusterContext) -> CheckResult:
             raise
         # The voters are only slow; they get the rest of the check's time.
         members, alarms = await context.ask_voter(_members_and_alarms)
+    if patient and not alarms:
+        members = await wait_for_slow_members(context, members)
     statuses = tuple(MemberStatus(member.name, member.learner, member.healthy) for member in members)
     if alarms:
         names = {member.id: member.name for member in members}
@@ -330,7 +333,7 @@ async def _check_versions(context: ClusterContext) -> CheckResult:
     return versions_condition(nodes, context.installed_version("kubernetes"), context.environment), None
 
 
-_CHECKS = {
+_CHECKS: Checks = {
     "NodesReady": _check_nodes,
     "EtcdHealthy": _check_etcd,
     "NetworkReady": _check_network,
@@ -340,3 +343,9 @@ _CHECKS = {
     "VolumesIntact": _check_volumes,
     "VersionsMatch": _check_versions,
 }
+
+_DEPLOYMENT_CHECKS: Checks = {
+    **{name: check for name, check in _CHECKS.items() if name != "VersionsMatch"},
+    "EtcdHealthy": partial(_check_etcd, patient=True),
+}
+"""Deployments leave out the versions: their steps compare the programs themselves, or keep them on purpose."""

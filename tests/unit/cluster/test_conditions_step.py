@@ -35,7 +35,8 @@ async def test_a_deployment_waits_longer_for_an_answer_than_a_status(
         await asyncio.sleep(0.05)
         return ConditionStatus("Slow", "True", "", ""), None
 
-    monkeypatch.setattr(conditions, "_CHECKS", dict.fromkeys(conditions._CHECKS, slow))
+    for table in ("_CHECKS", "_DEPLOYMENT_CHECKS"):
+        monkeypatch.setattr(conditions, table, dict.fromkeys(getattr(conditions, table), slow))
     monkeypatch.setattr(conditions, "CHECK_TIMEOUT", 0)
     context = make_context([control_plane()])
     assert {condition.reason for condition in (await conditions.observe_cluster(context)).conditions[1:]} == {
