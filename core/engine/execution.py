@@ -21,6 +21,9 @@ from core.support.deadlines import Deadline
 from core.support.errors import Transient, Trouble, Unsettled
 from core.support.redact import redact
 
+REMINDER_INTERVAL = 120.0
+"""Seconds between two lines that say that a step is still running; one that moves may be silent for very long."""
+
 
 @dataclass(frozen=True, slots=True)
 class StepResult:
@@ -59,6 +62,7 @@ class Execution:
     _stalled: float = 0.0
     _failed_at: float = 0.0
     _deadline: Deadline = field(init=False)
+    _reminder: asyncio.TimerHandle = field(init=False)
 
     async def run(self) -> StepResult:
         """Execute the step and record how it ended.
@@ -67,9 +71,21 @@ class Execution:
         """
         self._started = self._failed_at = self.policy.clock()
         self.journal.bus.publish(StepStarted(time=self.journal.clock(), step=self.step.id))
-        with reporting_to(self._report()):
-            result = await self._run_to_end()
+        self._remind_later()
+        try:
+            with reporting_to(self._report()):
+                result = await self._run_to_end()
+        finally:
+            self._reminder.cancel()
         return await conclude(self.journal, self.step, result)
+
+    def _remind_later(self) -> None:
+        self._reminder = asyncio.get_running_loop().call_later(REMINDER_INTERVAL, self._remind)
+
+    def _remind(self) -> None:
+        minutes = (self.policy.clock() - self._started) / 60
+        self._report()(f"{self.step.target}: {self.step.title}: still running after {minutes:.0f} min")
+        self._remind_later()
 
     async def _run_to_end(self) -> StepResult:
         self._deadline = Deadline(self.step.deadline, self.policy.clock)

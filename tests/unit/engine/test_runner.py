@@ -160,6 +160,19 @@ async def test_a_step_is_failed_at_its_deadline_with_what_it_was_doing(
     assert result.failed[0].text == "nothing moved for 300 s: m-a make: was applying 1 change: create thing a"
 
 
+async def test_a_long_step_says_that_it_is_still_running_until_it_ends(
+    world: World, run_steps: RunSteps, store: Store, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def work(report: Report) -> None:
+        await asyncio.sleep(0.02)
+
+    monkeypatch.setattr("core.engine.execution.REMINDER_INTERVAL", 0.001)
+    await run_steps(world.step("a", act=work), world.step("b", "a", act=work))
+    *reminders, last = [line.text for line in store.lines.after(1) if line.target == "m-a"]
+    assert set(reminders) == {"m-a: make a: still running after 0 min"}
+    assert "finished in" in last
+
+
 async def test_report_lines_carry_the_component_and_are_kept_in_order(
     world: World, run_steps: RunSteps, store: Store
 ) -> None:
