@@ -18,6 +18,7 @@ from core.cluster.daemons.etcd import (
     no_etcd_state,
     peer_url,
 )
+from core.cluster.etcd.slow_members import answers_slowly
 from core.cluster.spec.layout import Node
 from core.cluster.spec.membership import Member, MemberChange, all_voters_started, why_unsafe
 from core.engine.step import Change, Report, Step
@@ -127,7 +128,8 @@ async def _membership_changes(context: ClusterContext, connection: Connection, n
         return single_change("create", f"etcd member {node.name}", "add as learner, then promote")
     if own_member.learner:
         return single_change("update", f"etcd member {node.name}", "promote the learner")
-    return [] if own_member.healthy else single_change("wait", f"etcd member {node.name}", "is not healthy")
+    is_healthy = own_member.healthy or await answers_slowly(context, node)
+    return [] if is_healthy else single_change("wait", f"etcd member {node.name}", "is not healthy")
 
 
 async def _was_bootstrapped(context: ClusterContext) -> bool:

@@ -18,9 +18,9 @@ from core.cluster.daemons.gateway_status import PublishingStatus, read_publishin
 from core.cluster.daemons.network import NodeNetwork, observe_network, tunnel_addresses
 from core.cluster.etcd.maintenance import Alarm, describe_alarm, list_alarms
 from core.cluster.etcd.quorum_recovery import describe_lost_quorum, lost_voters
+from core.cluster.etcd.slow_members import wait_for_slow_members
 from core.cluster.health.certificate_expiry import certificates_condition, first_to_expire, observe_certificates
 from core.cluster.health.node_status import node_status, pressure_warnings
-from core.cluster.health.slow_members import wait_for_slow_members
 from core.cluster.spec.key_rotation import unfinished_rotations
 from core.cluster.spec.layout import Node
 from core.cluster.spec.membership import Member, quorum, tolerance

@@ -7,6 +7,7 @@ import json
 import pytest
 
 from core.cluster.context import ETCD_ROSTER
+from core.cluster.etcd.voters import _membership_changes
 from core.cluster.health.conditions import recheck_conditions
 from core.engine.step import Change
 from core.store.store import Store
@@ -41,3 +42,13 @@ async def test_a_running_member_is_asked_again(
     store.values.set("lab", "alpha", ETCD_ROSTER, [node.name for node in NODES])
     context = connect(make_context(NODES), Machines(kube_1=THIRD_MISSES_THE_FIRST_CHECK, kube_3=answers))
     assert [change.after for change in await recheck_conditions(context, [Change("wait", "EtcdHealthy")])] == expected
+
+
+@pytest.mark.parametrize(("answers", "expected"), [({"=30s endpoint health": ""}, []), ({}, ["is not healthy"])])
+async def test_the_step_of_a_member_asks_again_too(
+    make_context: MakeContext, answers: dict[str, str], expected: list[str]
+) -> None:
+    machine = {"is-active": "active", "member list": json.dumps({"members": MEMBERS}), **answers}
+    context = connect(make_context(NODES), Machines(kube_3=machine))
+    changes = await _membership_changes(context, await context.connect(NODES[2]), NODES[2])
+    assert [change.after for change in changes] == expected

@@ -23,12 +23,13 @@ async def wait_for_slow_members(context: ClusterContext, members: Sequence[Membe
     async def ask_again(member: Member) -> Member:
         if member.healthy or member.name not in nodes:
             return member
-        return replace(member, healthy=await _answers(context, nodes[member.name]))
+        return replace(member, healthy=await answers_slowly(context, nodes[member.name]))
 
     return await asyncio.gather(*map(ask_again, members))
 
 
-async def _answers(context: ClusterContext, node: Node) -> bool:
+async def answers_slowly(context: ClusterContext, node: Node) -> bool:
+    """Whether a node's member is healthy if it is given more time."""
     # `endpoint health` is a linearizable read, which a member serves only while it follows a leader (etcd,
     # etcdctl/ctlv3/command/ep_command.go).
     try:
