@@ -82,14 +82,16 @@ class VirtualMachine:
 
 
 @contextmanager
-def virtual_machine(folder: Path, network: ClosedNetwork, *, busy_apt: bool = False) -> Iterator[VirtualMachine]:
+def virtual_machine(
+    folder: Path, network: ClosedNetwork, *, processors: int = 1, busy_apt: bool = False
+) -> Iterator[VirtualMachine]:
     """A new machine, as soon as one can log in to it: its first boot may not be over."""
     (folder / "known_hosts").write_text(f"{SERVER} {host_key(folder, NAME)}\n")
     write_drive(folder / "drive.iso", folder, busy_apt=busy_apt)
     disk = folder / "disk.qcow2"
     subprocess.run(["qemu-img", "create", "-q", "-f", "qcow2", "-b", image.disk(), "-F", "raw", disk], check=True)
     try:
-        with running(network, _qemu(folder), folder / "qemu.log") as emulator:
+        with running(network, _qemu(folder, processors), folder / "qemu.log") as emulator:
             machine = VirtualMachine(folder, network, emulator)
             machine.wait_for_boot()
             yield machine
@@ -97,7 +99,7 @@ def virtual_machine(folder: Path, network: ClosedNetwork, *, busy_apt: bool = Fa
         disk.unlink()
 
 
-def _qemu(folder: Path) -> list[str]:
+def _qemu(folder: Path, processors: int) -> list[str]:
     kernel, ram_disk = image.boot_files()
     options = [
         ("-accel", "tcg"),
@@ -105,6 +107,7 @@ def _qemu(folder: Path) -> list[str]:
         ("-initrd", str(ram_disk)),
         ("-append", _KERNEL_OPTIONS),
         ("-cpu", "Nehalem"),
+        ("-smp", str(processors)),
         ("-m", "3072"),
         ("-display", "none"),
         ("-serial", f"file:{folder}/console.log"),

@@ -77,8 +77,9 @@ def others(pod_network: str, tmp_path_factory: pytest.TempPathFactory) -> Iterat
 
 @pytest.fixture(scope="module")
 def machine(others: list[Entry], tmp_path_factory: pytest.TempPathFactory) -> Iterator[VirtualMachine]:
+    """Idle etcd, kubelet, containerd and Calico need more than one emulated processor."""
     folder = tmp_path_factory.mktemp("vm")
-    with cloud_network(folder) as network, virtual_machine(folder, network) as booting:
+    with cloud_network(folder) as network, virtual_machine(folder, network, processors=2) as booting:
         yield booting
 
 
