@@ -12,13 +12,13 @@ from core.cluster.etcd.restore_request import pending_restore
 from core.cluster.volumes.evacuation import Evacuation
 from core.cluster.volumes.local import local_volumes
 from core.cluster.volumes.steps import LOSE, DeploymentFacts, with_cluster_volumes
-from core.engine.step import Step
+from core.engine.step import Change, Step
 from core.environment.applications.workload_contexts import workload_context
 from core.environment.context import EnvironmentContext
 from core.environment.plan.replacements import replacement_groups
 from core.model.schema.container import ClaimVolume
 from core.model.schema.pod import KubernetesPod
-from core.support.errors import Refusal, Trouble
+from core.support.errors import Refusal, Trouble, Unreachable
 
 _API_TIMEOUT = 15.0
 
@@ -34,11 +34,27 @@ def with_volume_steps(context: EnvironmentContext, steps: Sequence[Step]) -> lis
         deployment = DeploymentFacts(
             manifests, waiting, context.assumed_gone, restoring=pending_restore(cluster) is not None
         )
-        steps = with_cluster_volumes(cluster, deployment, steps)
+        steps = [
+            _needing_api(context, cluster, step) if step.id == cluster.id(LOSE) else step
+            for step in with_cluster_volumes(cluster, deployment, steps)
+        ]
     if context.as_installed and context.as_installed.rebuild:
         # What a restore finds missing was lost before it; the step still has to name the claims, and mark them.
         return [replace(step, losses=None) if step.phase == LOSE else step for step in steps]
     return list(steps)
+
+
+def _needing_api(context: EnvironmentContext, cluster: ClusterContext, step: Step) -> Step:
+    """A plan must not look as if nothing were lost only because no control plane is left to list the claims."""
+
+    async def probe() -> Sequence[Change]:
+        api_servers = {node.name for node in cluster.blueprint.layout.api_servers}
+        if not (cluster.api_exists or api_servers & context.assumed_gone):
+            message = "no control plane runs, so only the run can tell which claims start empty"
+            raise Unreachable(message, where=cluster.name)
+        return await step.probe()
+
+    return replace(step, probe=probe)
 
 
 def _has_run(cluster: ClusterContext) -> bool:

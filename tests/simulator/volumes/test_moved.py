@@ -150,6 +150,14 @@ async def test_plan_report_and_condition_name_the_claims_of_a_vanished_machine(l
     assert await lab.plan() == []
 
 
+async def test_a_plan_without_a_control_plane_says_that_it_cannot_list_the_claims(lab: Applications) -> None:
+    await lab.inject("machine-vanished", "kube-1")
+    (step,) = [step for step in await lab.plan() if step["id"] == "alpha/lost-data"]
+    assert "only the run can tell which claims start empty" in step["trouble"]
+    assert (await lab.deploy()).good, "\n".join(lab.report.texts)
+    assert await lab.plan() == []
+
+
 async def test_a_dead_worker_is_replaced_and_its_claims_start_empty(lab: Applications) -> None:
     node = (await nodes(lab))["seed"]
     await lab.inject("connection-refused", node)
