@@ -15,8 +15,9 @@ from core.environment.applications.variables import value_sources
 from core.environment.cloud_network import ports_steps, published_ports
 from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts.engine import machine_steps
-from core.environment.docker_hosts.volumes import lost_volumes_condition, with_host_volumes
+from core.environment.docker_hosts.volumes import with_host_volumes
 from core.environment.host_context import HostContext
+from core.environment.lost_volumes import lost_volumes_condition
 from core.model.ports.endpoint import GatewayAddress
 from core.model.schema.docker_host import DockerStandaloneHost
 from core.providers.machine_context import Node

@@ -7,18 +7,16 @@ so a run that follows a killed one knows which is the later, even if the documen
 from __future__ import annotations
 
 import re
-import time
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from core.api.status import ConditionStatus
-from core.cluster.volumes.condition import REMINDER_SECONDS, TYPE
 from core.engine.step import Change, Loss, Report, Step
-from core.environment.backups.volumes.restore_request import is_restoring_volumes
+from core.environment.backups.volumes.restore_request import awaits_backup
 from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts import former_machines as former
 from core.environment.docker_hosts.volume_handover import volumes_by_former_owner
 from core.environment.host_context import HostContext
+from core.environment.lost_volumes import record_lost_volumes
 from core.machines import directory_trees
 from core.machines.directory_trees import Tree
 from core.machines.ssh.connection import Connection
@@ -29,9 +27,6 @@ from core.support.errors import Refusal, Trouble, Unreachable
 from core.workloads.docker.engine import Container, open_engine
 from core.workloads.docker.labels import Owner
 from core.workloads.docker.volumes import volume_directories
-
-_LOST = "lost-volumes"
-"""Key in the store: the names of the volumes that were lost last, their machine, and the time."""
 
 _DOCKER_VOLUMES = "/var/lib/docker/volumes"
 _ANONYMOUS = re.compile(r"[0-9a-f]{64}")
@@ -71,18 +66,9 @@ def with_host_volumes(context: EnvironmentContext, host: HostContext, steps: Seq
     ]
 
 
-def lost_volumes_condition(host: HostContext) -> list[ConditionStatus]:
-    """For some days after a loss, a condition that names the volumes."""
-    lost = host.store.values.get(host.environment, host.component, _LOST)
-    if lost is None or time.time() > lost["time"] + REMINDER_SECONDS:
-        return []
-    texts = (f"volume {name} lost its data with {lost['machine']} and started empty" for name in lost["names"])
-    return [ConditionStatus(TYPE, "True", "StartedEmpty", "; ".join(texts))]
-
-
 def _record_step(context: EnvironmentContext, host: HostContext, *, vanished: bool) -> Step:
     """Before a new machine gets the name, record what is known of the one that had it."""
-    missing = _claimed(host) if vanished and not is_restoring_volumes(context.store, context.name) else []
+    missing = _claimed(host) if vanished else []
 
     async def probe() -> Sequence[Change]:
         replaced = [
@@ -113,11 +99,10 @@ def _loss(host: HostContext, name: str, reason: str) -> Loss:
 
 
 def _record_loss(host: HostContext, names: Sequence[str], machine: str, report: Report) -> None:
-    if names:
-        lost = {"names": list(names), "machine": machine, "time": int(time.time())}
-        host.store.values.set(host.environment, host.component, _LOST, lost)
+    record_lost_volumes(host, names, machine)
+    exception = ", unless the backup has it" if awaits_backup(host.store, host.environment) else ""
     for name in names:
-        report(f"volume {host.component}/{name} starts empty", "warning")
+        report(f"volume {host.component}/{name} starts empty{exception}", "warning")
 
 
 @dataclass(frozen=True, slots=True)

@@ -23,6 +23,7 @@ _NEWER = "upgrade the cluster first"
 _UNFINISHED = "a key rotation is not finished"
 _MIXED = "an upgrade is not finished"
 _EMPTIED = re.compile(r"claim (\S+) starts empty")
+_AWAITING = re.compile(r"volume (\S+) starts empty, unless the backup has it")
 _ACCEPTANCE = re.compile(r"--accept-loss ([\w/.-]*\w)")
 
 
@@ -132,6 +133,7 @@ class Operator:
             self.model.restored(file.name)
         elif result.code not in (REFUSED, NOT_FOUND):
             self.model.allow(saved)
+            self.model.announced(named_in(_AWAITING.findall(result.output)))
         if result.code == 0 and certain:
             self.use_data()
         return result

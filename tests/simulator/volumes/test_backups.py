@@ -196,6 +196,24 @@ def test_a_docker_host_is_saved_and_restored_by_itself(home: Path, tmp_path: Pat
     assert in_both(home, "cat /data/f") == ["later\n", "saved\n"]
 
 
+def test_a_host_that_vanishes_with_unpacked_volumes_loses_them_until_the_next_restore(
+    home: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    run(home, "backup", "lab/box", tmp_path / "box.backup", "--volumes")
+    with monkeypatch.context() as patch:
+        patch.setattr(restore_steps, "place_tree", interrupted)
+        run(home, "restore", tmp_path / "box.backup", "--yes", code=1)
+    asyncio.run(Client(home).request("delete", bool, environment="lab", name="box"))
+    assert "--accept-loss box/ledger" in run(home, "plan", "lab")
+    assert "volume box/ledger starts empty\n" in run(home, "deploy", "lab")
+    assert "volume ledger lost its data" in str(status(home))
+
+    asyncio.run(Client(home).request("delete", bool, environment="lab", name="box"))
+    assert "box/ledger starts empty, unless the backup has it" in run(home, "restore", tmp_path / "box.backup", "--yes")
+    assert in_both(home, "cat /data/f")[1] == "saved\n"
+    assert "lost its data" not in str(status(home))
+
+
 def test_a_claim_comes_back_after_its_node_has_left(home: Path, backup: Path) -> None:
     (instance,) = next(part for part in status(home) if part["name"] == "db")["instances"]
     run(home, "action", "lab/alpha", "scale-workers-up")

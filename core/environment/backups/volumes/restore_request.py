@@ -109,7 +109,7 @@ def record_volume_restore(context: EnvironmentContext, restore: VolumeRestore | 
 def _is_irreversible(context: EnvironmentContext, restore: VolumeRestore) -> bool:
     etcd_restores = filter(None, map(pending_restore, context.clusters.values()))
     return (
-        bool(unpacked_volumes(context.store, context.name) or context.store.values.get(context.name, "", _AWAITED))
+        bool(unpacked_volumes(context.store, context.name) or awaits_backup(context.store, context.name))
         or any(etcd_restore.begun for etcd_restore in etcd_restores)
         or not all(is_usable(context.machines.get(volume.machine)) for volume in restore.members)
     )
@@ -130,9 +130,9 @@ def unpacked_volumes(store: Store, environment: str) -> list[Volume]:
     return [Volume(**fields) for fields in store.values.get(environment, "", _UNPACKED, [])]
 
 
-def is_restoring_volumes(store: Store, environment: str) -> bool:
-    """Whether a restore that brings the data of volumes is under way."""
-    return bool(store.values.get(environment, "", _AWAITED) or unpacked_volumes(store, environment))
+def awaits_backup(store: Store, environment: str) -> bool:
+    """Whether a restore is yet to unpack volumes from its backup."""
+    return bool(store.values.get(environment, "", _AWAITED))
 
 
 def refuse_unfinished_volumes(context: EnvironmentContext, *, saving: bool = False) -> None:

@@ -18,6 +18,7 @@ from core.environment.backups.volumes.consumers import KUBELET, stop_pods, stopp
 from core.environment.backups.volumes.credentials import restore_credentials
 from core.environment.backups.volumes.restore_request import VolumeRestore, copies_of, record_unpacked, unpacked_volumes
 from core.environment.context import EnvironmentContext
+from core.environment.lost_volumes import forget_lost_volume
 from core.machines.directory_trees import TREE_TIMEOUT, find_trees, new_stamp, place_tree, remove_tree, unpack_tree
 from core.machines.ssh.connection import Connection
 from core.support.errors import Trouble
@@ -163,6 +164,8 @@ class _MachineRestore:
             # Of several copies, the one with the latest stamp gets the claim.
             stamp = new_stamp(*(await copies_of(self.context, volume)).values())
             self.replaced += filter(None, [await place_tree(connection, volume.directory, stamp)])
+            if volume.kind == "volume":
+                forget_lost_volume(self.context.hosts[volume.component], volume.name)
             report(f"{volume.title} has the data of the backup")
 
     async def _resume(self, report: Report) -> None:
