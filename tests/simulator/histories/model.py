@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import itertools
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 
 from tests.simulator.histories.canaries import CANARIES, Canary
 
@@ -45,10 +45,11 @@ class Model:
         values = {canary: self.expected[canary] | ({EMPTY} if canary in self.struck else set()) for canary in canaries}
         self.saved.setdefault(name, values)
 
-    def restored(self, name: str) -> None:
-        """The canaries in a file have gone back to it."""
-        self.expected |= self.saved[name]
-        self.struck -= self.saved[name].keys()
+    def restored(self, name: str, omitted: Collection[Canary]) -> None:
+        """The canaries in a file have gone back to it, except those whose component is not deployed."""
+        restored = {canary: values for canary, values in self.saved[name].items() if canary not in omitted}
+        self.expected |= restored
+        self.struck -= restored.keys()
 
 
 def named_in(names: Iterable[str]) -> set[Canary]:

@@ -24,6 +24,7 @@ _UNFINISHED = "a key rotation is not finished"
 _MIXED = "an upgrade is not finished"
 _EMPTIED = re.compile(r"claim (\S+) starts empty")
 _AWAITING = re.compile(r"volume (\S+) starts empty, unless the backup has it")
+_OMITTED = re.compile(r"(?:claim|volume) (\S+) is not restored: the deployed document has no")
 _ACCEPTANCE = re.compile(r"--accept-loss ([\w/.-]*\w)")
 
 
@@ -130,7 +131,7 @@ class Operator:
         if certain and kill_at is None and _NEWER not in result.stderr:
             assert result.code == 0, f"{file.name} does not restore:\n{result.output}"
         if result.code == 0:
-            self.model.restored(file.name)
+            self.model.restored(file.name, omitted=named_in(_OMITTED.findall(result.output)))
         elif result.code not in (REFUSED, NOT_FOUND):
             self.model.allow(saved)
             self.model.announced(named_in(_AWAITING.findall(result.output)))
