@@ -13,6 +13,7 @@ from core.engine.step import Report
 from core.environment.access.logins import refuse_unusable_keys
 from core.environment.access.ownership_marks import EXPORTED, IMPORT_COUNT
 from core.environment.context import EnvironmentContext
+from core.model.schema.declaration import declared_machines
 from core.providers.inventory.provider import require_own_address
 from core.providers.marks import OF_THIS_HOME, is_same_machine, read_mark
 from core.store.home import home_identity
@@ -65,9 +66,11 @@ async def claim_machines(context: EnvironmentContext, report: Report) -> None:
     await adopt_encryption_keys(context, report)
     try:
         refuse_newer_authorities(context)
+        refuse_unknown_machines(context)
     except Refusal as refusal:
         report(str(refusal), "warning")
-    if unreachable := sorted(context.machines.keys() - context.facts.keys()):
+    recorded = {record.name for record in context.store.machines.list(context.name)}
+    if unreachable := sorted((recorded & context.machines.keys()) - context.facts.keys()):
         raise Trouble(f"cannot log in to {', '.join(unreachable)}")
 
 
@@ -115,6 +118,25 @@ def refuse_newer_authorities(context: EnvironmentContext) -> None:
                 fix="use the home that rotated them, or a file that it wrote since. If there is none, "
                 f"`gondolier deploy {context.name} {flags}` puts the old ones back; then rotate them again",
             )
+
+
+def refuse_unknown_machines(context: EnvironmentContext) -> None:
+    """Raises `Refusal` if machines run that are newer than this home's records, except in a restore or recovery.
+
+    A run would take them for lost: it would remove their etcd members, and start their volumes empty.
+    """
+    if context.cloud.keeps_machines or (context.as_installed and context.as_installed.rebuild):
+        return
+    known = {record.name for record in context.store.machines.list(context.name)}
+    known |= {name for names in declared_machines(context.environment).values() for name in names}
+    running = {name for name, machine in context.machines.items() if machine.status == "running"}
+    if unknown := sorted(running - known):
+        raise Refusal(
+            f"it has machines that are newer than this home's records: {', '.join(unknown)}",
+            where=context.name,
+            fix="use the home that created them, or a file that it wrote since. If there is none, "
+            "delete them or switch them off, which gives up their data",
+        )
 
 
 async def current_owner(context: EnvironmentContext, component: str, name: str) -> str | None:

@@ -42,7 +42,12 @@ from core.environment.checks.permitted_changes import refuse_changes
 from core.environment.cloud_network import ports_steps, published_ports, with_network_step
 from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts.steps import all_host_steps
-from core.environment.machine_ownership import refuse_displaced_nodes, refuse_foreign_machines, refuse_newer_authorities
+from core.environment.machine_ownership import (
+    refuse_displaced_nodes,
+    refuse_foreign_machines,
+    refuse_newer_authorities,
+    refuse_unknown_machines,
+)
 from core.environment.plan.addons import with_addons
 from core.environment.plan.docker_images import after_docker_images, with_docker_images
 from core.environment.plan.existing_cluster import existing_cluster_steps
@@ -281,6 +286,7 @@ async def preflight(context: EnvironmentContext) -> None:
         others = taken.owners
     refuse_foreign_machines(context, others)
     refuse_newer_authorities(context)
+    refuse_unknown_machines(context)
     refuse_displaced_nodes(context)
     if obstacles:
         sentences = "; ".join(f"{obstacle.what} ({obstacle.fix})" for obstacle in obstacles)

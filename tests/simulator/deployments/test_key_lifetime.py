@@ -5,6 +5,7 @@ The tests build on each other: each gets the environment as the previous one lef
 
 from __future__ import annotations
 
+import asyncio
 import gzip
 from collections.abc import Iterator
 from pathlib import Path
@@ -13,6 +14,7 @@ import pytest
 
 from core.cluster.spec.keyring import ENCRYPTION, configuration, new_key
 from core.engine.lock import acquire
+from core.simulator.client import Client
 from core.store.store import Store
 from tests.simulator.lab import deployed
 from tests.simulator.scenario import Scenario
@@ -117,3 +119,17 @@ def test_an_old_export_puts_its_authorities_back_only_on_request(scenario: Scena
     scenario.run(*command.split()[1:])
     assert scenario.secrets() == {"first", "second"}
     scenario.assert_settled()
+
+
+def test_an_old_export_does_not_take_newer_machines_for_lost(scenario: Scenario) -> None:
+    scenario.run("export", "lab", scenario.home / "smaller.export")
+    scenario.apply(TEXT.replace("workers: {count: 1}", "workers: {count: 1}, pools: [{name: ssd, count: 1}]"))
+    scenario.run("deploy", "lab")
+    scenario.run("abandon", "lab", "--yes")
+    message = "newer than this home's records: ssd-1"
+    assert message in scenario.run("import", scenario.home / "smaller.export")
+    assert message in scenario.refused("plan", "lab")
+    assert message in scenario.refused("deploy", "lab")
+    asyncio.run(Client(scenario.home).request("delete", bool, environment="lab", name="ssd-1"))
+    scenario.run("deploy", "lab")
+    assert scenario.secrets() == {"first", "second"}
