@@ -13,6 +13,7 @@ import pytest_asyncio
 
 from core.cluster.daemons.cri_dockerd import KUBELET_DROP_IN, UNIT_FILE
 from core.cluster.daemons.docker_engine import DAEMON
+from core.environment.plan.graph import deployment_graph
 from core.simulator.machine.machine import Machine
 from core.simulator.programs.docker import engine_of
 from core.simulator.world import World
@@ -20,6 +21,7 @@ from tests.simulator.applications.documents import application, pod
 from tests.simulator.inventory_lab import InventoryLab, use_fake_artifacts
 from tests.simulator.keys import Keys
 from tests.simulator.lab import PATIENCE, Lab, is_ready
+from tests.simulator.volumes.container_shell import observed
 
 pytestmark = [pytest.mark.long, pytest.mark.asyncio(loop_scope="module")]
 
@@ -110,6 +112,14 @@ async def test_an_image_that_the_mirror_lacks_is_left_to_its_registry(site: Site
     await site.deploy(registry=MIRROR, http_proxy=None)
     assert len(site.reported("the mirror lacks quay.io/team/no-such:1")) == 2
     assert OF_HUB not in held(site.machines[1])
+
+
+async def test_pods_and_manifests_wait_for_the_images_of_the_workers(site: Site) -> None:
+    async with observed(site.lab) as context:
+        after = {step.id: step.after for step in (await deployment_graph(context)).steps}
+    images = {"alpha/kube-2/docker-images", "alpha/kube-3/docker-images"}
+    assert images <= after["web/workload"]
+    assert images <= after["raw/manifests"]
 
 
 async def test_the_mirror_is_asked_again_while_a_pod_cannot_pull_the_image(site: Site) -> None:
