@@ -23,6 +23,7 @@ _NEWER = "upgrade the cluster first"
 _UNFINISHED = "a key rotation is not finished"
 _MIXED = "an upgrade is not finished"
 _EMPTIED = re.compile(r"claim (\S+) starts empty")
+_REPORTED = re.compile(r"lost for good: (\S+): ")
 _AWAITING = re.compile(r"volume (\S+) starts empty, unless the backup has it")
 _OMITTED = re.compile(r"(?:claim|volume) (\S+) is not restored: the deployed document has no")
 _ACCEPTANCE = re.compile(r"--accept-loss ([\w/.-]*\w)")
@@ -103,7 +104,7 @@ class Operator:
             self._accept(names, document)
             result = self.run(*words, *_accepting(names), kill_at=kill_at)
         if any(step["trouble"] for step in steps):
-            self._accept(_EMPTIED.findall(result.output), document)
+            self._accept([*_EMPTIED.findall(result.output), *_REPORTED.findall(result.output)], document)
         if result.code == 0 and words[-1] == "scale-pod-up":
             assert "would write to the same files" in result.output, result.output
         if result.code == 0 and (self.settled or words[0] == "deploy"):
