@@ -14,9 +14,11 @@ from core.environment.access.logins import refuse_unusable_keys
 from core.environment.access.ownership_marks import EXPORTED, IMPORT_COUNT
 from core.environment.context import EnvironmentContext
 from core.model.schema.declaration import declared_machines
+from core.providers.base import CloudMachine
 from core.providers.inventory.provider import require_own_address
 from core.providers.marks import OF_THIS_HOME, is_same_machine, read_mark
 from core.store.home import home_identity
+from core.store.replacements import pending_replacements
 from core.support.errors import Refusal, Trouble
 
 
@@ -123,20 +125,29 @@ def refuse_newer_authorities(context: EnvironmentContext) -> None:
 def refuse_unknown_machines(context: EnvironmentContext) -> None:
     """Raises `Refusal` if machines run that are newer than this home's records, except in a restore or recovery.
 
-    A run would take them for lost: it would remove their etcd members, and start their volumes empty.
+    A run would take them for lost: it would remove their etcd members, and start their volumes empty. It would also
+    create the machines that are missing, with keys that the newer home does not accept.
     """
     if context.cloud.keeps_machines or (context.as_installed and context.as_installed.rebuild):
         return
-    known = {record.name for record in context.store.machines.list(context.name)}
-    known |= {name for names in declared_machines(context.environment).values() for name in names}
-    running = {name for name, machine in context.machines.items() if machine.status == "running"}
-    if unknown := sorted(running - known):
+    running = (machine for machine in context.machines.values() if machine.status == "running")
+    if unknown := sorted(machine.name for machine in running if _is_newer(context, machine)):
         raise Refusal(
             f"it has machines that are newer than this home's records: {', '.join(unknown)}",
             where=context.name,
             fix="use the home that created them, or a file that it wrote since. If there is none, "
-            "delete them or switch them off, which gives up their data",
+            "delete them, which gives up their data",
         )
+
+
+def _is_newer(context: EnvironmentContext, machine: CloudMachine) -> bool:
+    """Whether a machine has a name that this home never gave, or is another one than recorded and refuses its keys."""
+    record = context.store.machines.get(context.name, machine.name)
+    if record is None:
+        return all(machine.name not in names for names in declared_machines(context.environment).values())
+    unwanted = pending_replacements(context.store, context.name, record.component, context.replacing)
+    is_another = record.cloud_id not in (None, machine.id)
+    return is_another and machine.name not in context.facts and machine.name not in unwanted
 
 
 async def current_owner(context: EnvironmentContext, component: str, name: str) -> str | None:

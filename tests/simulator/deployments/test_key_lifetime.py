@@ -133,3 +133,16 @@ def test_an_old_export_does_not_take_newer_machines_for_lost(scenario: Scenario)
     asyncio.run(Client(scenario.home).request("delete", bool, environment="lab", name="ssd-1"))
     scenario.run("deploy", "lab")
     assert scenario.secrets() == {"first", "second"}
+
+
+def test_an_old_export_is_refused_until_a_newer_replacement_is_replaced_again(scenario: Scenario) -> None:
+    scenario.run("export", "lab", scenario.home / "unreplaced.export")
+    scenario.run("action", "lab/alpha/kube-2", "replace-node")
+    scenario.run("abandon", "lab", "--yes")
+    message = "newer than this home's records: kube-2"
+    assert message in scenario.run("import", scenario.home / "unreplaced.export")
+    assert message in scenario.refused("plan", "lab")
+    assert message in scenario.run("deploy", "lab", status=1)
+    assert message in scenario.refused("rotate", "lab", "encryption-key")
+    scenario.run("action", "lab/alpha/kube-2", "replace-node")
+    scenario.assert_settled()
