@@ -29,6 +29,10 @@ _STEADY_SECONDS = 5.0
 _SILENT_TRIES = 2
 _FIRST_PAUSE = 0.5
 _POLL_SECONDS = 15.0
+# A user who may list but not watch expects a live table, too.
+_UNWATCHED_SECONDS = 5.0
+# After this many lists, such a user's watch is tried again: each refusal is a line in the cluster's audit log.
+_UNWATCHED_LISTS = 60
 _LONGEST_PAUSE = 30.0
 
 
@@ -98,6 +102,7 @@ async def watch_rows(
 
     Errors (network, unavailable server, missing rights) are never raised, but reported as `Lost` and retried with
     increasing pauses. After an interruption, only differences to the previously reported state are reported.
+    Without the right to watch, the collection is listed at intervals.
     """
     watcher = _Watch(cluster, path, row_format, labels, fields)
     clock = asyncio.get_running_loop().time
@@ -106,7 +111,7 @@ async def watch_rows(
         started = clock()
         trouble = Trouble("the server ended the watch at once", where=cluster.name)
         try:
-            async for delta in watcher.run():
+            async for delta in watcher.run(retry_now):
                 yield delta
         except Expired:
             watcher.version = ""
@@ -160,14 +165,36 @@ class _Watch(Generic[R]):
         self.lost = False
         self.connected = False
 
-    async def run(self) -> AsyncIterator[Delta[R]]:
-        """The changes from one connection, after a new list if no version is known."""
+    async def run(self, retry_now: asyncio.Event | None) -> AsyncIterator[Delta[R]]:
+        """The changes from one connection or one series of lists, after a new list if no version is known."""
         self.connected = False
         if not self.version:
             async for delta in self.relist():
                 yield delta
             self.lost = False
             yield Synced()
+        try:
+            async for delta in self._stream():
+                yield delta
+        except Forbidden:
+            async for delta in self._poll(retry_now):
+                yield delta
+
+    async def _poll(self, retry_now: asyncio.Event | None) -> AsyncIterator[Delta[R]]:
+        """The changes from a series of lists; if one fails, the next run begins with a list."""
+        self.connected = False
+        for _ in range(_UNWATCHED_LISTS):
+            if not self.lost:
+                await _sleep(_UNWATCHED_SECONDS, retry_now)
+            self.version = ""
+            async for delta in self.relist():
+                yield delta
+            if self.lost:
+                self.lost = False
+                yield Synced()
+        self.connected = True
+
+    async def _stream(self) -> AsyncIterator[Delta[R]]:
         query = [
             *selectors(self._labels, self._fields),
             *self._row_format.query,

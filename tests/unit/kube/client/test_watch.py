@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import AsyncGenerator, AsyncIterator
 
 import pytest
@@ -96,3 +97,35 @@ async def test_a_pause_requested_by_the_server_is_respected(api: FakeApi, deltas
     first = await anext(deltas)
     assert isinstance(first, Lost)
     assert first.retry == 3
+
+
+async def test_without_the_right_to_watch_the_collection_is_listed_again(
+    api: FakeApi, deltas: AsyncIterator[Delta[PodRow]], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("core.kube.client.watch._UNWATCHED_SECONDS", 0.001)
+    monkeypatch.setattr("core.kube.client.watch._UNWATCHED_LISTS", 1000)
+    api.faults.append(Fault("GET", "watch=true", 403, {"message": "bob may not watch pods"}, times=1000))
+    api.put(f"{PODS}/a", pod("a"))
+    assert await _next(deltas, 2) == ["added a", "synced"]
+    api.put(f"{PODS}/b", pod("b"))
+    api.remove(f"{PODS}/a")
+    assert await _next(deltas, 2) == ["added b", "deleted a"]
+    assert len(api.asked("GET", "watch=true")) == 1
+    api.faults.append(Fault("GET", "limit=", 403, {"message": "bob may not list pods"}))
+    lost = await anext(deltas)
+    assert isinstance(lost, Lost)
+    assert (lost.reason, lost.forbidden) == ("alpha: bob may not list pods", True)
+    assert await _next(deltas, 1) == ["synced"]
+
+
+async def test_a_right_to_watch_that_is_granted_later_is_used(
+    api: FakeApi, deltas: AsyncIterator[Delta[PodRow]], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("core.kube.client.watch._UNWATCHED_SECONDS", 0.001)
+    monkeypatch.setattr("core.kube.client.watch._UNWATCHED_LISTS", 2)
+    api.faults.append(Fault("GET", "watch=true", 403, {"message": "bob may not watch pods"}))
+    assert await _next(deltas, 1) == ["synced"]
+    coming = asyncio.ensure_future(_next(deltas, 1))
+    await api.streaming()
+    api.put(f"{PODS}/a", pod("a"))
+    assert (await coming, len(api.asked("GET", "limit="))) == (["added a"], 3)
