@@ -78,6 +78,7 @@ _WITH_INTERNALS: frozenset[Subject] = frozenset({"cluster", "gateways", "node"})
 
 _GET = RequiredRight("get")
 _PATCH = RequiredRight("patch")
+_EDIT = RequiredRight("patch", alternative="update")
 _DELETE = RequiredRight("delete")
 _LOG = RequiredRight("get", "log", "pods")
 _EXEC = RequiredRight("create", "exec", "pods")
@@ -182,7 +183,7 @@ LIVE: tuple[Action, ...] = (
             Parameter("local", "Local path"),
         ),
     ),
-    Action("edit", "Edit", _OBJECT, "changes", always, "e", (_GET, RequiredRight("update")), shows=True),
+    Action("edit", "Edit", _OBJECT, "changes", always, "e", (_GET, _EDIT), shows=True),
     Action(
         "copy-to",
         "Copy files to the container",

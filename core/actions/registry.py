@@ -60,11 +60,12 @@ class RequiredRight:
     subresource: str = ""
     resource: str = ""
     group: str = ""
+    alternative: str = ""
 
     def of(self, target: Target) -> Right:
         """The right to review for this object, in the object's namespace."""
         resource, group = (self.resource, self.group) if self.resource else (target.kind.resource, target.kind.group)
-        return Right(self.verb, resource, group, self.subresource, target.namespace)
+        return Right(self.verb, resource, group, self.subresource, target.namespace, self.alternative)
 
 
 @dataclass(frozen=True, slots=True)

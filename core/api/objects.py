@@ -111,6 +111,8 @@ class Right:
     group: str = ""
     subresource: str = ""
     namespace: str = ""
+    alternative: str = ""
+    """Another verb that serves as well."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -41,26 +41,29 @@ class AccessReviews:
         return {right: self._cache[right][1] for right in rights if right in self._cache}
 
     async def _review(self, right: Right, now: float) -> None:
+        try:
+            self._cache[right] = (now, await self._reason_against(right))
+        except (Trouble, msgspec.MsgspecError):
+            # The result is unknown: the action itself will fail if it is not allowed.
+            self._cache.pop(right, None)
+
+    async def _reason_against(self, right: Right) -> str | None:
+        status = await self._ask(right, right.verb)
+        if status.allowed or (right.alternative and (await self._ask(right, right.alternative)).allowed):
+            return None
+        return _refusal(right, status.reason)
+
+    async def _ask(self, right: Right, verb: str) -> _Status:
         attributes = {
-            "verb": right.verb,
+            "verb": verb,
             "group": right.group,
             "resource": right.resource,
             "subresource": right.subresource,
             "namespace": right.namespace,
         }
         spec = {"resourceAttributes": {key: value for key, value in attributes.items() if value}}
-        review = {
-            "apiVersion": "authorization.k8s.io/v1",
-            "kind": "SelfSubjectAccessReview",
-            "spec": spec,
-        }
-        try:
-            answer = msgspec.convert(await self._cluster.create(_PATH, review), _Review)
-        except (Trouble, msgspec.MsgspecError):
-            # The result is unknown: the action itself will fail if it is not allowed.
-            self._cache.pop(right, None)
-            return
-        self._cache[right] = (now, None if answer.status.allowed else _refusal(right, answer.status.reason))
+        review = {"apiVersion": "authorization.k8s.io/v1", "kind": "SelfSubjectAccessReview", "spec": spec}
+        return msgspec.convert(await self._cluster.create(_PATH, review), _Review).status
 
 
 def _refusal(right: Right, reason: str) -> str:

@@ -24,6 +24,10 @@ from core.support.redact.objects import has_placeholders, hide_secret_data, rest
 
 LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 
+_MAY_NOT_UPDATE = "cannot update resource"
+"""Tells a missing right from a denial by admission, which is a 403, too
+(k8s.io/apiserver, pkg/endpoints/handlers/responsewriters/errors.go, `forbiddenMessage`)."""
+
 
 def path_of(target: Target, part: str = "") -> str:
     """The API path of the object, or of a subresource."""
@@ -84,10 +88,39 @@ async def replace_yaml(cluster: Cluster, target: Target, base: str, edited: str)
     ours["metadata"]["resourceVersion"] = before["metadata"].get("resourceVersion")
     complete = await _with_hidden_parts(cluster, target, ours)
     try:
-        return Replaced(to_yaml(_shown(await cluster.replace(path_of(target), complete))))
+        return Replaced(to_yaml(_shown(await _save(cluster, target, complete))))
     except Conflict as conflict:
         theirs = _shown(await read_object(cluster, target))
         return _conflict(before, ours, theirs, conflict.what)
+
+
+async def _save(cluster: Cluster, target: Target, manifest: Object) -> Object:
+    """Replace an object; a user who may not, patches it, as `kubectl edit` does."""
+    try:
+        return await cluster.replace(path_of(target), manifest)
+    except Forbidden as refusal:
+        if _MAY_NOT_UPDATE not in refusal.what:
+            raise
+    current = await read_object(cluster, target)
+    if "managedFields" not in manifest["metadata"]:
+        current["metadata"].pop("managedFields", None)
+    patch = _merge_patch(current, manifest)
+    # With it, the server refuses the patch if the object has changed since the text was read.
+    patch.setdefault("metadata", {})["resourceVersion"] = manifest["metadata"]["resourceVersion"]
+    return await cluster.patch(path_of(target), patch)
+
+
+def _merge_patch(before: Object, after: Object) -> Object:
+    """The merge patch that turns one mapping into another (RFC 7386)."""
+    patch: Object = dict.fromkeys(before.keys() - after.keys())
+    for key, value in after.items():
+        old = before.get(key)
+        if isinstance(old, dict) and isinstance(value, dict):
+            patch |= {key: inner} if (inner := _merge_patch(old, value)) else {}
+        # Python takes 1 and true for equal.
+        elif repr(old) != repr(value):
+            patch[key] = value
+    return patch
 
 
 async def _with_hidden_parts(cluster: Cluster, target: Target, ours: Object) -> Object:
