@@ -17,12 +17,13 @@ from core.cli.clusters.incident import incident
 from core.cli.clusters.kubectl import exec_, kubeconfig, kubectl
 from core.cli.clusters.why import why
 from core.cli.command_group import Commands
+from core.cli.environments.applying import apply, up
 from core.cli.environments.catalogue import catalogue
 from core.cli.environments.demo import demo
 from core.cli.environments.drafts import drafts
 from core.cli.environments.history import history
 from core.cli.environments.journal import journal, read_only
-from core.cli.environments.lifecycle import abandon, action, apply, deploy, destroy, plan
+from core.cli.environments.lifecycle import abandon, action, deploy, destroy, plan
 from core.cli.environments.status import endpoints, environments, logs, stats, status
 from core.cli.environments.versions import versions
 from core.cli.tools.bundle import bundle
@@ -32,7 +33,7 @@ from core.cli.tools.simulator import simulator
 
 _SECTIONS = {
     "Get started": [demo, k9s],
-    "Declare and deploy": [apply, drafts, catalogue, plan, deploy, action, read_only, destroy, abandon],
+    "Declare and deploy": [up, apply, drafts, catalogue, plan, deploy, action, read_only, destroy, abandon],
     "Show environments": [environments, status, endpoints, logs, stats, history, journal],
     "Work with clusters": [kubectl, exec_, kubeconfig, why, changes, compare, incident],
     "Maintain, back up and move": [

@@ -7,7 +7,7 @@ import os
 import shutil
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 import click
 
@@ -29,6 +29,11 @@ def print_progress(text: str, level: str = "info") -> None:
 def print_data(text: str) -> None:
     """Print a document, a kubeconfig or a log unchanged, unless a terminal gets it; no line end is added."""
     print(clean_text(text) if sys.stdout.isatty() else text, end="", flush=True)
+
+
+def print_json_line(record: Mapping[str, object]) -> None:
+    """Print one object of a stream."""
+    say(json.dumps(record))
 
 
 def prompt(question: str) -> str:
@@ -64,12 +69,11 @@ class JsonPrinter:
 
     def line(self, component: str, machine: str, level: str, text: str) -> None:
         fields = {"component": component, "machine": machine, "level": level, "text": text}
-        record = {"time": time.time(), **fields}
-        say(json.dumps(record))
+        print_json_line({"time": time.time(), **fields})
 
     def end(self, state: str, message: str, *, simulated: bool = False) -> None:
         fields = {"state": state, "message": message, "simulated": simulated}
-        say(json.dumps({"time": time.time(), **fields}))
+        print_json_line({"time": time.time(), **fields})
 
 
 class TerminalPrinter(PlainPrinter):

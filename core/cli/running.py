@@ -34,8 +34,32 @@ if TYPE_CHECKING:
 FAILED, WRONG_USAGE, WRONG_DOCUMENT, REFUSED, NOT_FOUND, CANCELLED = 1, 2, 3, 4, 5, 130
 
 Result = TypeVar("Result")
+Command = TypeVar("Command", bound=Callable[..., Any])
 
-json_option = click.option("--json", "as_json", is_flag=True, help="Print JSON.")
+_JSON = "gondolier.json"
+
+
+def json_option(command: Command) -> Command:
+    """The options `--json` and `-o json`, for the parameter `as_json`."""
+    choice, text = click.Choice(["text", "json"]), "The format; `-o json` is the same as --json."
+    output = click.option("-o", "--output", type=choice, is_eager=True, expose_value=False, callback=_note, help=text)
+    return json_flag(output(command))
+
+
+def json_flag(command: Command) -> Command:
+    """Only `--json`, for a command whose `-o` names a file."""
+    return click.option("--json", "as_json", is_flag=True, callback=_wants_json, help="Print JSON.")(command)
+
+
+def _note(context: click.Context, _option: click.Parameter, output: str | None) -> None:
+    if output == "json":
+        context.meta[_JSON] = True
+
+
+def _wants_json(context: click.Context, _option: click.Parameter, flag: bool) -> bool:
+    # Subcommands share `meta`, so `trash --json restore ID` prints JSON, too.
+    context.meta[_JSON] = as_json = flag or bool(context.meta.get(_JSON))
+    return as_json
 
 
 def run(work: Callable[[BackendApi], Awaitable[Result]]) -> Result:

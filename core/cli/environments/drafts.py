@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from contextlib import suppress
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import click
 
@@ -42,3 +42,10 @@ async def print_draft_notes(backend: BackendApi, environment: str) -> None:
     with suppress(NotFound):
         for note in (await backend.documents.state(environment)).notes:
             say(f"note: {note}", err=True)
+
+
+def draft_record(environment: str, message: str) -> dict[str, Any]:
+    """What `--json` prints about a saved draft; each line of the message after the first is a warning."""
+    summary, *warnings = message.splitlines()
+    warnings = [warning.removeprefix("warning: ") for warning in warnings]
+    return {"environment": environment, "message": summary, "warnings": warnings}

@@ -1,10 +1,8 @@
-"""The commands that change an environment, from `apply` to `destroy`."""
+"""The commands that change an environment, from `plan` to `destroy`."""
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Callable, Sequence
-from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import click
@@ -15,53 +13,22 @@ from core.api.home.plans import Plan
 from core.api.home.printer import Printer
 from core.cli.consent import accept_loss_option, need_consent_option
 from core.cli.environments.drafts import print_draft_notes
-from core.cli.environments.plan_lines import plan_json, plan_lines
+from core.cli.environments.plan_lines import NO_CHANGES, plan_json, plan_lines
 from core.cli.environments.take_over import deploy_asking, take_over_option
 from core.cli.output import printer, say
 from core.cli.prompts import at_terminal
 from core.cli.running import (
-    FAILED,
-    WRONG_DOCUMENT,
     json_option,
     print_json,
     require_name,
     run,
     run_foreground,
     split_target,
-    stop,
 )
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
     from core.api.home.foreground import Outcome
-
-
-@click.command()
-@click.argument("file", type=click.Path(exists=True, dir_okay=False, allow_dash=True, path_type=Path))
-def apply(file: Path) -> None:
-    """Check the document FILE ("-" for standard input) and save it as the draft of its environment."""
-    text = _read_document(file)
-
-    async def work(backend: BackendApi) -> str:
-        return await backend.documents.apply(text, str(file))
-
-    say(run(work))
-
-
-def _read_document(file: Path) -> str:
-    from core.api.local.documents import document_text
-    from core.model.parsing.encoding import EncodingError
-    from core.support.errors import Refusal
-
-    try:
-        if str(file) == "-":
-            return document_text(sys.stdin.buffer)
-        with file.open("rb") as opened:
-            return document_text(opened)
-    except (EncodingError, Refusal) as error:
-        stop(WRONG_DOCUMENT, f"{file}: {error}")
-    except OSError as error:
-        stop(FAILED, f"failed: {file}: {error.strerror}")
 
 
 def _only_option(command: Callable[..., Any]) -> Callable[..., Any]:
@@ -102,7 +69,7 @@ def _print_plan(plan: Plan, *, as_json: bool) -> None:
     if as_json:
         print_json(plan_json(plan))
         return
-    for line in plan_lines(plan) or ["no changes: everything matches the document"]:
+    for line in plan_lines(plan) or [NO_CHANGES]:
         say(line)
 
 

@@ -10,6 +10,8 @@ from core.api.home.plans import Plan
 from core.api.home.reports import ACTION_SYMBOLS
 from core.api.home.runs import SIMULATED, PlanStep
 
+NO_CHANGES = "no changes: everything matches the document"
+
 
 def plan_json(plan: Plan) -> list[dict[str, Any]]:
     """The steps as `plan --json` prints them."""

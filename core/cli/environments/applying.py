@@ -1,0 +1,158 @@
+"""`gondolier apply` and `gondolier up`: the commands that read a document from a file."""
+
+from __future__ import annotations
+
+import sys
+import time
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from core.api.home.losses import Consent
+from core.cli.consent import accept_loss_option
+from core.cli.environments.drafts import draft_record, print_draft_notes
+from core.cli.environments.plan_lines import NO_CHANGES, plan_json, plan_lines
+from core.cli.environments.take_over import deploy_asking, take_over_option
+from core.cli.output import print_json_line, printer, say
+from core.cli.prompts import ask, at_terminal
+from core.cli.running import FAILED, WRONG_DOCUMENT, WRONG_USAGE, json_option, print_json, run, run_foreground, stop
+from core.support.errors import Refusal
+
+if TYPE_CHECKING:
+    from core.api.backend import BackendApi
+    from core.api.home.documents import DocumentState
+    from core.api.home.foreground import Outcome
+    from core.api.home.plans import Plan
+    from core.api.home.printer import Printer
+
+_FILE = click.Path(exists=True, dir_okay=False, allow_dash=True, path_type=Path)
+
+
+@dataclass(frozen=True, slots=True)
+class _Document:
+    """The text of the file that a command names."""
+
+    file: Path
+    text: str
+
+    @property
+    def environment(self) -> str:
+        """The name in the text. Raises `DocumentError` if it has none."""
+        from core.model.document import parse
+        from core.model.parsing.outline import written_value
+
+        return written_value(self.text, "environment") or parse(self.text, str(self.file)).name
+
+    async def save(self, backend: BackendApi) -> str:
+        """Save it as the draft of its environment; returns a message with the warnings."""
+        return await backend.documents.apply(self.text, str(self.file))
+
+
+def _file_parameters(command: Callable[..., Any]) -> Callable[..., Any]:
+    text = "The document, as in kubectl; the same as FILE."
+    option = click.option("-f", "--filename", "named", metavar="FILE", type=_FILE, multiple=True, help=text)
+    return click.argument("file", type=_FILE, required=False)(option(command))
+
+
+def _read_document(file: Path | None, named: Sequence[Path]) -> _Document:
+    files = [*named, file] if file else named
+    if len(files) != 1:
+        raise click.UsageError(
+            "name one FILE: an environment has one document" if files else "Missing argument 'FILE'."
+        )
+    return _Document(files[0], _read_text(files[0]))
+
+
+def _read_text(file: Path) -> str:
+    from core.api.local.documents import document_text
+    from core.model.parsing.encoding import EncodingError
+
+    try:
+        if str(file) == "-":
+            return document_text(sys.stdin.buffer)
+        with file.open("rb") as opened:
+            return document_text(opened)
+    except (EncodingError, Refusal) as error:
+        stop(WRONG_DOCUMENT, f"{file}: {error}")
+    except OSError as error:
+        stop(FAILED, f"failed: {file}: {error.strerror}")
+
+
+@click.command()
+@_file_parameters
+@json_option
+def apply(file: Path | None, named: tuple[Path, ...], as_json: bool) -> None:
+    """Check the document FILE ("-" for standard input) and save it as the draft of its environment."""
+    document = _read_document(file, named)
+    message = run(document.save)
+    if as_json:
+        print_json(draft_record(document.environment, message))
+    else:
+        say(message)
+
+
+@click.command()
+@_file_parameters
+@click.option("-y", "--yes", is_flag=True, help="Deploy without asking; a loss still needs its own consent.")
+@take_over_option
+@accept_loss_option
+@json_option
+def up(
+    file: Path | None,
+    named: tuple[Path, ...],
+    *,
+    yes: bool,
+    take_over: tuple[str, ...],
+    accepted: tuple[str, ...],
+    as_json: bool,
+) -> None:
+    """Apply the document FILE, show its plan, ask, and deploy it."""
+    document = _read_document(file, named)
+    if not (yes or at_terminal()):
+        stop(WRONG_USAGE, "no terminal to ask whether to deploy: use --yes, or `gondolier apply` and `gondolier plan`")
+    planned = run(lambda backend: _propose(backend, document, take_over, asking=not yes, as_json=as_json))
+
+    async def deploy(backend: BackendApi, out: Printer) -> Outcome:
+        await _require_unchanged(backend, planned)
+        return await deploy_asking(backend, planned.environment, take_over, out, Consent(frozenset(accepted)))
+
+    run_foreground(deploy, printer(as_json=as_json))
+
+
+async def _propose(
+    backend: BackendApi, document: _Document, take_over: Sequence[str], *, asking: bool, as_json: bool
+) -> DocumentState:
+    """Save the draft, show its plan and get the user's approval; returns the state that the plan is about."""
+    environment = document.environment
+    await backend.foreground.check_deployable(environment)
+    record = draft_record(environment, await document.save(backend))
+    await print_draft_notes(backend, environment)
+    state = await backend.documents.state(environment)
+    plan = await backend.plans.deployment(environment, take_over)
+    _print_proposal(record, plan, as_json=as_json)
+    if asking and (plan.steps or state.text != state.deployed):
+        await _require_approval(environment)
+    return state
+
+
+def _print_proposal(record: dict[str, Any], plan: Plan, *, as_json: bool) -> None:
+    if as_json:
+        print_json_line({"time": time.time(), **record, "plan": plan_json(plan)})
+        return
+    for line in [*(plan_lines(plan) or [NO_CHANGES]), *(f"warning: {warning}" for warning in record["warnings"])]:
+        say(line)
+
+
+async def _require_approval(environment: str) -> None:
+    if (await ask(f"Deploy {environment}? [y/N] ")).strip().lower() not in ("y", "yes"):
+        raise Refusal("nothing was deployed", fix=f"the draft is saved; `gondolier deploy {environment}` deploys it")
+
+
+async def _require_unchanged(backend: BackendApi, planned: DocumentState) -> None:
+    """A question may wait for hours, and another command may replace the draft or deploy meanwhile."""
+    current = await backend.documents.state(planned.environment)
+    if (current.text, current.version) != (planned.text, planned.version):
+        raise Refusal("its document has changed since this plan", where=planned.environment, fix="repeat the command")
