@@ -27,6 +27,7 @@ from tui.themes.colourless import Colourless
 from tui.themes.preferences import config_file, read_preferences, themes_directory
 from tui.themes.theming import DEFAULT_THEME, ThemeError, chosen_theme, load_theme, load_themes
 from tui.themes.user_themes import UserThemes
+from tui.themes.view_settings import find_path_errors
 from tui.widgets.background_work import start_worker
 from tui.widgets.glyphs import glyphs_for
 from tui.widgets.messages import Notice, ThemeChosen
@@ -82,6 +83,7 @@ class GondolierApp(OrderedKeysApp, inherit_bindings=False):
         self.shared.contexts.groups = self._preferences.groups
         self.shared.aliases = self._preferences.aliases
         self.shared.workspaces = self._preferences.workspaces
+        self.shared.views = self._preferences.views
         self.shared.keys = self._preferences.keys
         self.main = MainScreen(self.shared, connect, first, start_options)
         self.main.contexts.after_first_view = first_view
@@ -117,6 +119,8 @@ class GondolierApp(OrderedKeysApp, inherit_bindings=False):
             start_worker(self.main, self._check_keys, "keys")
         if self._preferences.commands:
             start_worker(self.main, self._bind_commands, "commands")
+        if any(view.columns for view in self._preferences.views):
+            start_worker(self.main, self._check_paths, "paths")
         self._show_errors([self._preferences.error, *map(str, self._theme_errors)])
         self.main.start()
 
@@ -155,6 +159,12 @@ class GondolierApp(OrderedKeysApp, inherit_bindings=False):
 
         all_bindings = await asyncio.to_thread(bindings)
         self._show_errors(find_keymap_errors(self._preferences.keys, all_bindings))
+
+    async def _check_paths(self) -> None:
+        """Report invalid paths of columns, in the background because this imports their parser."""
+        import asyncio
+
+        self._show_errors(await asyncio.to_thread(find_path_errors, self._preferences.views))
 
     async def _bind_commands(self) -> None:
         """Bind the user's own commands to keys that are free, in the background because this imports every module."""

@@ -15,6 +15,18 @@ SortKey = tuple[Any, ...]
 
 Resource = Literal["cpu", "memory"]
 Bound = Literal["requests", "limits"]
+PathType = Literal["text", "number", "age"]
+
+
+@dataclass(frozen=True, slots=True)
+class PathColumn:
+    """A column of the user's own for the kind with this name, with the values that a JSONPath selects."""
+
+    kind: str
+    title: str
+    path: str
+    type: PathType = "text"
+    wide: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,7 +34,7 @@ class TableQuery:
     """A query for a table: the objects of one kind in one or more clusters.
 
     `resource` is any name of a kind ("pods", "po", "deployments.apps"). Without `namespaces`, all are included.
-    `labels` and `fields` are selectors that the server applies.
+    `labels` and `fields` are selectors that the server applies. Of `columns`, those for its kind are added.
     """
 
     clusters: tuple[ClusterRef, ...]
@@ -30,6 +42,7 @@ class TableQuery:
     namespaces: tuple[str, ...] = ()
     labels: str = ""
     fields: str = ""
+    columns: tuple[PathColumn, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -67,10 +67,10 @@ class LiveTables:
         word, _, name = query.resource.partition(" ")
         if word == TREE:
             return await self._tree(query, name)
-        if typed_kind := known_kind(query.resource):
-            return Listing(query, typed_kind, self._open_cluster, self._witness)
-        kind_of = partial(self.kind, name=query.resource)
-        return Listing(query, await self._find_kind(query), self._open_cluster, self._witness, kind_of=kind_of)
+        built_in = known_kind(query.resource)
+        kind_of = None if built_in else partial(self.kind, name=query.resource)
+        kind = built_in or await self._find_kind(query)
+        return Listing(query, kind, self._open_cluster, self._witness, kind_of=kind_of, columns=query.columns)
 
     async def _tree(self, query: TableQuery, name: str) -> Listing:
         """The tree of all workloads, or of the objects of one kind."""

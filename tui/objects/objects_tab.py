@@ -17,7 +17,7 @@ from core.api.objects import ClusterRef, Kind, Target
 from core.api.tables import LiveRow, SourceState, TableChanged
 from core.support.errors import Refusal
 from tui.dialogs.pane_tab import PaneTab
-from tui.objects.live_table import live_table
+from tui.objects.live_table import live_table, settings_problem
 from tui.objects.object_view import ObjectView, contents_view
 from tui.objects.objects_heading import TableStatus, objects_heading, placeholder
 from tui.objects.reason_line import ReasonLine
@@ -26,6 +26,7 @@ from tui.objects.table_saving import save_table
 from tui.objects.usage_columns import USAGE_TITLES
 from tui.state.shared import SharedState, describe_error
 from tui.state.tree import LineKey, TreeLine
+from tui.themes.view_settings import settings_of
 from tui.widgets.background_work import start_opening, start_worker
 from tui.widgets.messages import BookmarkRequested, Notice, ObjectOpened, SelectionChanged, ViewOpening
 from tui.widgets.prompt_line import Prompt, PromptLine, show_prompt
@@ -160,8 +161,9 @@ class ObjectsTab(PaneTab):
             start_worker(self, partial(self._follow, self.view), "objects")
 
     async def _follow(self, view: ObjectView) -> None:
+        query = replace(view.query, columns=tuple(column for kind in self.shared.views for column in kind.columns))
         try:
-            async with self.shared.backend().tables.listing(view.query) as listing:
+            async with self.shared.backend().tables.listing(query) as listing:
                 self._listing = listing
                 self._reshape(view)
                 async for change in listing.changes():
@@ -190,7 +192,8 @@ class ObjectsTab(PaneTab):
     def _reshape(self, view: ObjectView) -> None:
         assert self._listing is not None
         old, shape = self.lines.table, self._listing.shape
-        table = live_table(shape, view.query, self.shared.usages, self.shared.glyphs)
+        settings = settings_of(shape.kind, self.shared.views)
+        table = live_table(shape, view.query, self.shared.usages, self.shared.glyphs, settings)
         table.hidden = self._hidden.get(shape.kind.id, frozenset())
         table.wide = old.wide
         self.lines.show_table(table)
@@ -379,6 +382,13 @@ class ObjectsTab(PaneTab):
         return objects_heading(self._status, width, self.shared.clock(), self.shared.glyphs)
 
     @property
+    def _settings_problem(self) -> str:
+        """The columns of a server-side table are known only with its first list."""
+        settings = settings_of(self._kind, self.shared.views) if self._kind is not None else None
+        known = settings is not None and any(source.synced for source in self.sources)
+        return settings_problem(self.lines.table, settings) if settings and known else ""
+
+    @property
     def _status(self) -> TableStatus:
         table = self.lines.table
         return TableStatus(
@@ -388,7 +398,7 @@ class ObjectsTab(PaneTab):
             table.total,
             len(table.marked),
             table.only_faults,
-            self._error or self._filter.problem,
+            self._error or self._filter.problem or self._settings_problem,
             self.sources,
             len(self._views),
         )

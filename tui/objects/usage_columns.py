@@ -18,6 +18,9 @@ Amount = Callable[[LiveRow, float], float | None]
 USAGE_TITLES = frozenset({"CPU", "MEMORY", "%CPU", "%CPU/R", "%CPU/L", "%MEM", "%MEM/R", "%MEM/L"})
 """The titles of these columns, whose order changes with each reading."""
 
+USAGE_WORTH = 2
+"""The worth of CPU and memory among the columns of a table."""
+
 _HIGH, _CRITICAL = 75.0, 90.0
 """Percentages of a limit, or of a node, from which a value is shown as a warning and as an error."""
 
@@ -81,7 +84,7 @@ def _used(
         samples = points(row)
         return getattr(samples[-1], resource) if samples else None
 
-    return Column(title, cell_text, _largest_first(newest), right=True, amount=newest)
+    return Column(title, cell_text, _largest_first(newest), right=True, amount=newest, worth=USAGE_WORTH)
 
 
 def _share(title: str, shape: TableShape, points: Points, resource: Resource, bound: Bound) -> Column[LiveRow]:

@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from core.api.objects import ClusterRef, Kind
     from core.api.views import Usage
     from tui.state.log_settings import LogSettings
+    from tui.themes.view_settings import ViewSettings
 
 
 @dataclass(slots=True)
@@ -25,7 +26,7 @@ class SharedState:
     `clusters` are the running clusters of environments, `contexts` those of kubeconfigs. `kinds` are the kinds of
     objects that they serve, as far as known, `usages` their latest resource usage, and `log_settings` the last used
     display settings of logs. `aliases` are the user's names for commands, `workspaces` lists of commands
-    that open views, and `keys` the user's keys by the id of their binding.
+    that open views, `views` the settings of tables, and `keys` the user's keys by the id of their binding.
     """
 
     glyphs: Glyphs = UNICODE
@@ -39,6 +40,7 @@ class SharedState:
     log_settings: LogSettings | None = None
     aliases: Mapping[str, str] = field(default_factory=dict)
     workspaces: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    views: Sequence[ViewSettings] = ()
     keys: Mapping[str, str] = field(default_factory=dict)
 
     @property

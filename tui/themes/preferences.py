@@ -24,10 +24,12 @@ from __future__ import annotations
 import os
 from collections.abc import Mapping
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
+from typing import Any
 
 from core.model.parsing.toml import parse_toml
+from tui.themes.view_settings import ViewSettings, parse_views
 
 VARIABLE = "GONDOLIER_CONFIG"
 """Names the file if it is not in the user's configuration directory; also used by `core.store.settings`."""
@@ -65,6 +67,7 @@ class Preferences:
     commands: tuple[UserCommand, ...] = ()
     aliases: Mapping[str, str] = field(default_factory=dict)
     workspaces: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    views: tuple[ViewSettings, ...] = ()
 
 
 def config_file(environ: Mapping[str, str] = os.environ) -> Path:
@@ -94,6 +97,14 @@ def read_preferences(path: Path) -> Preferences:
         return Preferences(error=f"{path}: the preferences cannot be read: {error.strerror}")
     except ValueError as error:
         return Preferences(error=f"{path}: the preferences cannot be read: {error}")
+    preferences = _parse(settings, path)
+    try:
+        return replace(preferences, views=parse_views(settings.get("views", {})))
+    except ValueError as error:
+        return replace(preferences, error="; ".join(filter(None, (preferences.error, f"{path}: {error}"))))
+
+
+def _parse(settings: Mapping[str, Any], path: Path) -> Preferences:
     theme, keys = settings.get("theme", ""), settings.get("keys", {})
     if not isinstance(theme, str):
         return Preferences(error=f"{path}: theme must be the name of a theme")

@@ -32,8 +32,9 @@ class Column(Generic[R]):
 
     `wide` columns are shown only on request, `right` ones are right-aligned and never truncated, `ages` ones change
     with time, `shows_state` ones have the colour of the row's state, and `prose` ones hold sentences, for which others
-    become narrower, `names` ones last. If not all of them fit, `stays` columns are omitted last. Filters
-    compare the `amount`, which is in `seconds` or a number; `tone` is the colour of a value.
+    become narrower, `names` ones last. If not all of them fit, those of the least `worth` are omitted first, and
+    `stays` columns last. Filters compare the `amount`, which is in `seconds` or a number; `tone` is the colour of a
+    value.
     """
 
     title: str
@@ -49,6 +50,7 @@ class Column(Generic[R]):
     amount: Callable[[R, float], float | None] | None = None
     seconds: bool = False
     tone: Callable[[R], Tone] | None = None
+    worth: int = 0
 
 
 class Table(Generic[R]):

@@ -44,18 +44,21 @@ class ColumnFit:
 def fit_columns(table: Table[Any], width: int, left: int = 0) -> ColumnFit:
     """Choose the columns that fit: the first one, then those from number `left` on; long texts shrink first."""
     first, *others = table.shown_columns
-    visible = [first, *others[left:]]
+    # If the second column has to leave an unscrolled table, the first step shows it.
+    skipped = left - 1 if left and others and others[0] not in fit_columns(table, width).columns else left
+    visible = [first, *others[skipped:]]
     prose = [number for number in visible if table.columns[number].prose]
     min_widths = {number: _min_width(table, number, _MIN_BESIDE_PROSE if prose else _MIN_TEXT) for number in visible}
     while _PREFIX_WIDTH + sum(min_widths[number] + _GAP for number in visible) > width:
-        spared = [number for number in visible[1:] if number not in prose]
+        # The column that was scrolled to stays, or one of little worth could never be seen.
+        spared = [number for number in visible[2 if left else 1 :] if number not in prose]
         extra = [number for number in spared if not table.columns[number].stays]
         if not extra and min_widths[first] > _SHORT_NAME:
             min_widths[first] = _SHORT_NAME
             continue
         if not spared:
             break
-        visible.remove((extra or spared)[-1])
+        visible.remove(min(reversed(extra or spared), key=lambda number: table.columns[number].worth))
     widths = {number: table.width(number) for number in visible}
     excess = _PREFIX_WIDTH + sum(widths.values()) + _GAP * len(widths) - width
     excess = _shrink(widths, dict.fromkeys(prose, _COMFORTABLE_PROSE), excess)
@@ -64,7 +67,7 @@ def fit_columns(table: Table[Any], width: int, left: int = 0) -> ColumnFit:
     excess = _shrink(widths, short, excess)
     excess = _shrink(widths, names | dict.fromkeys(prose, _MIN_PROSE), excess)
     _shrink(widths, dict.fromkeys(prose, _MIN_BESIDE_PROSE), excess)
-    return ColumnFit(tuple(visible), tuple(widths.values()), len(visible) - 1 < len(others) - left)
+    return ColumnFit(tuple(visible), tuple(widths.values()), len(visible) - 1 < len(others) - skipped)
 
 
 def header_line(table: Table[Any], columns: ColumnFit, glyphs: Glyphs, *, left: int = 0) -> Line:

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from core.api.objects import ClusterRef, Kind
-from core.api.tables import LiveRow, SourceState, TableChanged, TableQuery, TableShape
+from core.api.tables import LiveRow, PathColumn, SourceState, TableChanged, TableQuery, TableShape
 from core.kube.authorization.namespace_scope import restricted_namespace
 from core.kube.client import paths
 from core.kube.client.api import Cluster
@@ -18,6 +18,7 @@ from core.kube.client.decoding import RowFormat, TableRows, TypedRows
 from core.kube.client.watch import Added, Deleted, Delta, Lost, Modified, poll_rows, watch_rows
 from core.kube.rows import identity
 from core.kube.tables.kinds import typed_kind
+from core.kube.tables.path_columns import with_path_columns
 from core.kube.tables.server import merged_columns, server_shape
 from core.support.errors import Refusal, Trouble
 
@@ -52,7 +53,8 @@ class Source:
 class Listing:
     """A live table, updated by one task for each source; `changes` returns the collected changes.
 
-    `kind_of` looks up a custom kind in each cluster; without it, all serve the same version.
+    `kind_of` looks up a custom kind in each cluster; without it, all serve the same version. Of `columns`,
+    those for this kind are added.
     """
 
     def __init__(
@@ -63,6 +65,7 @@ class Listing:
         witness: RowObserver | None = None,
         *,
         kind_of: KindResolver | None = None,
+        columns: Sequence[PathColumn] = (),
     ) -> None:
         self.query = query
         self.kind = kind
@@ -71,7 +74,8 @@ class Listing:
         self._observer = witness
         self._kind_of = kind_of
         typed = typed_kind(kind)
-        self.shape: TableShape = typed.shape if typed else server_shape(kind, ())
+        self._paths = [column for column in columns if column.kind in kind.names]
+        self.shape: TableShape = with_path_columns(typed.shape if typed else server_shape(kind, ()), self._paths)
         self._sources = self._open_sources()
         self._pending: dict[str, LiveRow | None] = {}
         self._reshaped = False
@@ -116,9 +120,15 @@ class Listing:
         return [self._source(self.kind, ref, name) for ref in self.query.clusters for name in self._namespaces()]
 
     def _source(self, kind: Kind, ref: ClusterRef, namespace: str) -> Source:
+        return Source(kind, SourceState(ref, namespace), self._row_format(kind), _path(kind, namespace))
+
+    def _row_format(self, kind: Kind) -> RowFormat[Any]:
+        if self._paths:
+            from core.kube.listings.path_rows import path_format
+
+            return path_format(kind, self._paths)
         typed = typed_kind(kind)
-        form: RowFormat[Any] = TypedRows(typed.row) if typed else TableRows()
-        return Source(kind, SourceState(ref, namespace), form, _path(kind, namespace))
+        return TypedRows(typed.row) if typed else TableRows()
 
     def _batch(self) -> TableChanged:
         pending, self._pending = self._pending, {}
@@ -260,6 +270,7 @@ class Listing:
         """Show the columns of all clusters, which may serve different versions."""
         forms = [form, *(source.form for source in self._sources if isinstance(source.form, TableRows))]
         shape = server_shape(self.kind, merged_columns([table.columns for table in forms]))
+        shape = with_path_columns(shape, self._paths)
         if [column.title for column in shape.columns] != [column.title for column in self.shape.columns]:
             self.shape, self._reshaped = shape, True
 

@@ -6,14 +6,13 @@ from dataclasses import replace
 
 import pytest
 
-from core.api.live.contexts import ContextDetails, ContextStatus
+from core.api.live.contexts import ContextStatus
 from core.api.objects import ClusterRef, Target
 from core.api.tables import TableQuery
 from core.model.schema.guardrails import Guardrail, Guardrails
-from tests.tui.conftest import Open
+from tests.tui.conftest import DETAILS, PROD, TEST, Open
 from tests.tui.driving import text_of
 from tests.tui.fakes.backend import FakeBackend
-from tests.tui.fakes.live_data import listings
 from tui.dialogs.ask import AskScreen
 from tui.documents.document_screen import DocumentScreen
 from tui.main.pane.tab_line import TabLine
@@ -21,22 +20,6 @@ from tui.main.start_screen import StartScreen
 from tui.objects.objects_tab import ObjectsTab
 from tui.state.live_targets import NAMESPACE, target_of
 from tui.widgets.line_view import LineView
-
-PROD, TEST = ClusterRef.of_context("prod"), ClusterRef.of_context("test")
-DETAILS = ContextDetails("v1.36.4", ("default", "payments"))
-
-
-@pytest.fixture
-def kubeconfig(fake: FakeBackend) -> FakeBackend:
-    """A user with two contexts and no environment."""
-    fake.statuses.clear()
-    fake.live.cluster_list = []
-    fake.live.listings = listings()
-    pods = fake.live.listings["pods"]
-    pods.rows = {key: replace(row, cluster=PROD) for key, row in pods.rows.items()}
-    fake.contexts.found = [ContextStatus("test", TEST), ContextStatus("prod", PROD, current=True)]
-    fake.contexts.known = {"@prod": DETAILS}
-    return fake
 
 
 @pytest.mark.parametrize("size", [(80, 24), (160, 45)])

@@ -6,7 +6,7 @@ import pytest
 
 from core.cli.main import main
 from core.kube.tables.kinds import TYPED, UNTYPED
-from tests.tui.main.test_contexts import PROD
+from tests.tui.conftest import PROD
 from tui.state.command_parser import parse_command
 from tui.state.start_options import KINDS, StartOptions, parse_start_options
 
