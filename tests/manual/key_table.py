@@ -51,7 +51,7 @@ _AREAS: dict[str, str] = {
     "EndpointsTab": "endpoints",
     "DeploymentTab": "deployment",
     "RunPane": "deployment",
-    "MatrixLines": "deployment",
+    "StageLines": "deployment",
     "RunsScreen": "deployments",
     "ReleaseScreen": "Helm release",
     "LiveRunsScreen": "runs",

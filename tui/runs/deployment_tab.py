@@ -12,6 +12,7 @@ from textual.widget import Widget
 from core.api.status import DeploymentStatus, EnvironmentStatus
 from tui.dialogs.pane_tab import PaneTab
 from tui.runs.report import newest
+from tui.runs.run_pane import KEYS as RUN_KEYS
 from tui.runs.run_pane import RunPane
 from tui.runs.run_view import RunView
 from tui.state.shared import SharedState, describe_error
@@ -28,13 +29,7 @@ class DeploymentTab(PaneTab):
         Binding("r", "screen.act('deploy')", "Run again", id="deployment.again"),
     ]
 
-    KEYS = (
-        ("m", "Machines or report"),
-        ("n", "Next failure"),
-        ("f", "Failures only"),
-        ("r", "Run again"),
-        ("o", "Open an address"),
-    )
+    KEYS = (*RUN_KEYS, ("r", "Run again"), ("o", "Open an address"))
 
     def __init__(self, shared: SharedState) -> None:
         super().__init__(shared, id="deployment")
@@ -44,7 +39,7 @@ class DeploymentTab(PaneTab):
         self._was_running = False
 
     def compose(self) -> ComposeResult:
-        yield RunPane(self.shared)
+        yield RunPane(self.shared, latest=True)
 
     @property
     def run_pane(self) -> RunPane:
@@ -53,7 +48,7 @@ class DeploymentTab(PaneTab):
 
     @property
     def target(self) -> Widget:
-        return self.run_pane.report
+        return self.run_pane.target
 
     def show_line(self, line: TreeLine | None, restart: bool = False) -> None:
         name = line.environment.environment if line is not None else ""
@@ -94,6 +89,7 @@ class DeploymentTab(PaneTab):
             if deployment is not None and (current_run is None or deployment != current_run.deployment):
                 show = self._follow_live if deployment.ended is None else self._show_record
                 await show(environment, deployment)
+                await self._show_endpoints(environment)
         except Exception as error:
             self.post_message(Notice(f"cannot read the run of {environment}: {describe_error(error)}"))
         self._following = False
@@ -106,11 +102,17 @@ class DeploymentTab(PaneTab):
             self.run_pane.changed(run.apply(events))
         runs = await self.shared.backend().runs.list(environment)
         ended = next((run for run in runs if run.number == deployment.number), deployment)
-        if run.incomplete or not run.steps:
+        # The record of a killed run lacks the steps that had not started.
+        if run.incomplete or not run.steps or not (run.saw_end or ended.state == "interrupted"):
             await self._show_record(environment, ended)
         else:
-            run.deployment = ended
+            run.end(ended)
             self.run_pane.changed()
+
+    async def _show_endpoints(self, environment: str) -> None:
+        run = self.run_pane.run
+        if run is not None and run.state == "succeeded" and run.deployment.action != "destroy":
+            self.run_pane.show_endpoints(await self.shared.backend().environments.endpoints(environment))
 
     async def _show_record(self, environment: str, deployment: DeploymentStatus) -> None:
         record = await self.shared.backend().runs.record(environment, deployment.number)

@@ -64,5 +64,5 @@ def _left(row: LiveRunRow, now: float) -> str:
 
 def _activity(row: LiveRunRow) -> str:
     """The steps in progress, or the result of a finished run."""
-    working = [f"{step.target} {step.phase}" for step in row.run.steps.values() if step.state == "working"]
-    return ", ".join(working) if row.run.running else row.run.text
+    working = [f"{step.subject} ({step.kind.stage})" for step in row.run.steps.values() if step.state == "working"]
+    return ", ".join(dict.fromkeys(working)) if row.run.running else row.run.text

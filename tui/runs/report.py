@@ -33,7 +33,7 @@ def newest(deployments: Sequence[DeploymentStatus]) -> DeploymentStatus | None:
 
 
 def run_heading(environment: str, run: RunView | None, width: int, now: float, glyphs: Glyphs) -> list[Line]:
-    """The run with its state and duration, its progress, and the failed steps."""
+    """The run with its state and duration, and while it lasts its progress."""
     if run is None:
         return [(Span(f"{environment} has not been deployed yet: press D to deploy", "dim"),)]
     first = _first(environment, run, now, glyphs)
@@ -41,13 +41,8 @@ def run_heading(environment: str, run: RunView | None, width: int, now: float, g
         # The pane's title already names the environment.
         first = tuple(span for span in first if span.text.strip() not in (run.deployment.action, f"of {environment}"))
     lines = [fit(first, width, glyphs.ellipsis)]
-    if run.steps:
+    if run.steps and run.running:
         lines.append(_progress(run, width, glyphs))
-    for step in run.failed[:3]:
-        text = f"{step.target}: {step.title}: {(step.messages or [''])[-1]}"
-        lines += wrap_text((glyphs.mark("failed"), Span(" ")), glyphs.fold(text), width, "bad")
-    if run.failed and not run.running:
-        lines.append((Span("  press r to run again: finished steps are not repeated", "dim"),))
     return lines
 
 
@@ -110,8 +105,8 @@ def _first(environment: str, run: RunView, now: float, glyphs: Glyphs) -> Line:
 
 def _progress(run: RunView, width: int, glyphs: Glyphs) -> Line:
     """A progress bar of the finished steps among the known ones."""
-    count = f"  {run.done} of {len(run.steps)} steps"
+    count = f"  {run.done} of {len(run.steps)} steps" + (", part {} of {}".format(*run.part) if run.part[1] > 1 else "")
     bar_width = max(min(width - len(count), 60), 8)
     filled = bar_width * run.done // len(run.steps)
-    tone: Tone = "bad" if run.failed else "good" if not run.running else "working"
+    tone: Tone = "bad" if run.failed else "working"
     return (*glyphs.gauge(filled, bar_width, tone), Span(count, "strong"))

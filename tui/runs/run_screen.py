@@ -10,25 +10,18 @@ from textual.widget import Widget
 
 from core.api.status import DeploymentStatus
 from tui.dialogs.page import Page
+from tui.runs.run_pane import KEYS as RUN_KEYS
 from tui.runs.run_pane import RunPane
 from tui.runs.run_view import RunView
 from tui.state.shared import SharedState, describe_error
 from tui.widgets.background_work import start_worker
-
-_KEYS = (
-    ("m", "Machines or report"),
-    ("enter", "Details of the step"),
-    ("f", "Failures only"),
-    ("o", "Open an address"),
-    ("esc", "Back"),
-)
 
 
 class RunScreen(Page[None], inherit_bindings=False):
     """Shows the recorded steps and report of a run."""
 
     NAME = "run"
-    KEYS = _KEYS
+    KEYS = (*RUN_KEYS, ("esc", "Back"))
     HEADED = False
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -41,10 +34,10 @@ class RunScreen(Page[None], inherit_bindings=False):
         self._deployment = deployment
 
     def body(self) -> Iterable[Widget]:
-        yield RunPane(self.shared).add_class("page-body")
+        yield RunPane(self.shared, latest=False).add_class("page-body")
 
     def on_mount(self) -> None:
-        self.query_one(RunPane).matrix.focus()
+        self.query_one(RunPane).stages.focus()
         start_worker(self, self._read, "run")
 
     async def _read(self) -> None:

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from core.api.home.events import (
     ApplyStarted,
     Event,
+    EventsMissed,
     RunCancelled,
     RunFinished,
     RunPaused,
@@ -21,6 +22,7 @@ from core.api.home.events import (
 )
 from core.api.home.runs import RunRecord, StepRecord
 from core.api.status import DeploymentStatus, ReportLine
+from tui.runs.stages import OTHER, STAGES, StepKind, is_cluster, kind_of, subject_of
 from tui.widgets.glyphs import State
 
 _OUTCOMES: Mapping[str, State] = {
@@ -33,13 +35,18 @@ _OUTCOMES: Mapping[str, State] = {
 }
 _TRIED: frozenset[State] = frozenset({"ready", "failed", "degraded"})
 _FINISHED: frozenset[State] = _TRIED | {"unknown"}
+_UNKNOWN_KIND = StepKind(OTHER, "unknown step")
+_REMINDER = ": still running after "
+"""Part of the engine's line about a slow step, which does not say what the step waits for."""
 
 
 @dataclass(slots=True)
 class StepView:
     """A step with its state (`outcome` in words), start time and messages.
 
-    `estimate` is the usual duration of such steps in seconds, `seconds` the duration of this one.
+    `estimate` is the usual duration of such steps in seconds, `seconds` the duration of this one. `reason` is its
+    latest message: what it does or waits for, or why it failed. `began` is its start in the current part of the run,
+    `first_began` that in the first one.
     """
 
     id: str
@@ -55,12 +62,31 @@ class StepView:
     attempts: int = 0
     changes: str = ""
     messages: list[str] = field(default_factory=list)
+    reason: str = ""
+    first_began: float | None = None
+    ended: float | None = None
+    kind: StepKind = _UNKNOWN_KIND
+
+    @property
+    def subject(self) -> str:
+        """The machine, component or application that the step is about."""
+        return subject_of(self.id, self.component, self.target, self.phase)
+
+    @property
+    def has_changed(self) -> bool:
+        """Whether the step has applied anything, in this or an earlier part of the run."""
+        return self.attempts > 0 or self.outcome == "done"
+
+    def elapsed(self, now: float) -> float:
+        """The seconds since the step began."""
+        return now - self.began if self.began is not None else 0.0
 
 
 class RunView:
     """Built from a run's events while it is in progress, from its record afterwards.
 
-    `incomplete` is True if events were lost.
+    `incomplete` is True if events were lost, `saw_end` if the last one came. `part` is the number of the current part
+    and that of all: a rotation, for example, deploys several times.
     """
 
     def __init__(self, deployment: DeploymentStatus) -> None:
@@ -70,7 +96,11 @@ class RunView:
         self.cancelling = False
         self.paused = False
         self.incomplete = False
+        self.saw_end = False
         self.text = ""
+        self.part = (1, 1)
+        self.stages: dict[str, list[StepView]] = {}
+        self.clusters: list[str] = []
 
     @classmethod
     def recorded(cls, deployment: DeploymentStatus, record: RunRecord) -> RunView:
@@ -78,7 +108,16 @@ class RunView:
         view = cls(deployment)
         view.steps = {step.id: _recorded(step) for step in record.steps}
         view.lines = list(record.lines)
+        view._sort_into_stages()
+        view.end(deployment)
         return view
+
+    def end(self, deployment: DeploymentStatus) -> None:
+        """Take the run's result; steps that were still running when it ended were interrupted."""
+        self.deployment = deployment
+        for step in self.steps.values():
+            if step.state == "working" and not self.running:
+                step.state, step.outcome = "degraded", "interrupted"
 
     # Progress
 
@@ -105,18 +144,10 @@ class RunView:
         return [step for step in self.steps.values() if step.state == "failed"]
 
     @property
-    def targets(self) -> list[str]:
-        """The machines and other targets, in the order of their first steps."""
-        return list(dict.fromkeys(step.target for step in self.steps.values()))
-
-    @property
-    def phases(self) -> list[str]:
-        """The phases, in the order of their first steps."""
-        return list(dict.fromkeys(step.phase for step in self.steps.values()))
-
-    def at(self, target: str, phase: str) -> list[StepView]:
-        """The steps of one target in one phase."""
-        return [step for step in self.steps.values() if step.target == target and step.phase == phase]
+    def trouble(self) -> str:
+        """Why the run failed, if not in a step; a record has that in the line before its last."""
+        errors = [line.text for line in self.lines if line.level == "error" and not line.about]
+        return self.text or (errors[-2] if len(errors) > 1 and not self.running else "")
 
     def remaining(self, now: float) -> float | None:
         """Estimated seconds until the end, from former runs: the time of the slowest target; None if unknown."""
@@ -124,7 +155,7 @@ class RunView:
         for step in self.steps.values():
             if step.state in _FINISHED or step.estimate is None:
                 continue
-            elapsed = now - step.began if step.state == "working" and step.began is not None else 0
+            elapsed = step.elapsed(now) if step.state == "working" else 0
             remaining[step.target] = remaining.get(step.target, 0) + max(step.estimate - elapsed, 0)
         return max(remaining.values(), default=None)
 
@@ -144,7 +175,7 @@ class RunView:
     def _apply_event(self, event: Event) -> None:
         match event:
             case StageStarted():
-                self.steps |= {info.id: _planned(info) for info in event.steps if info.id not in self.steps}
+                self._plan(event)
             case StepStarted():
                 self._begin(event.step, "probing", event.time)
             case ApplyStarted():
@@ -153,6 +184,7 @@ class RunView:
             case StepRetried():
                 step = self._begin(event.step, "retrying", event.time)
                 step.messages.append(f"attempt {event.attempt} failed: {event.error}")
+                step.reason = event.error
             case StepFinished():
                 self._finish(event)
             case RunCancelled():
@@ -160,29 +192,55 @@ class RunView:
             case RunPaused() | RunResumed():
                 self.paused = isinstance(event, RunPaused)
             case RunFinished():
-                self.text = event.text
-            case _:
+                self.text, self.saw_end = event.text, True
+            case EventsMissed():
                 self.incomplete = True
+
+    def _plan(self, event: StageStarted) -> None:
+        """Add the steps of a part; those that an earlier part had are to be done again."""
+        self.part = (event.stage, event.stages)
+        for info in event.steps:
+            step = self.steps.setdefault(info.id, _planned(info))
+            step.state, step.outcome, step.reason, step.began = "planned", "not started", "", None
+        self._sort_into_stages()
+
+    def _sort_into_stages(self) -> None:
+        phases: dict[str, set[str]] = {}
+        for step in self.steps.values():
+            phases.setdefault(step.component, set()).add(step.phase)
+        self.clusters = [component for component in phases if is_cluster(phases[component])]
+        stages: dict[str, list[StepView]] = {stage: [] for stage in STAGES}
+        for step in self.steps.values():
+            step.kind = kind_of(step.id, step.phase, in_cluster=step.component in self.clusters)
+            stages[step.kind.stage].append(step)
+        self.stages = {stage: steps for stage, steps in stages.items() if steps}
 
     def _begin(self, name: str, outcome: str, now: float) -> StepView:
         step = self._step(name)
         step.state, step.outcome = "working", outcome
         step.began = step.began if step.began is not None else now
+        step.first_began = step.first_began if step.first_began is not None else now
         return step
 
     def _finish(self, event: StepFinished) -> None:
         step = self._step(event.step)
         step.state, step.outcome, step.seconds = _OUTCOMES[event.outcome], event.outcome, event.seconds
+        step.ended, step.reason = event.time, event.text
         if event.text:
             step.messages.append(event.text)
 
     def _step(self, name: str) -> StepView:
         """The step with this id; if its stage event was lost, only the id is known."""
-        return self.steps.setdefault(name, StepView(name, "", name, "", name))
+        if name not in self.steps:
+            self.steps[name] = StepView(name, "", name, "", name)
+            self.stages.setdefault(OTHER, []).append(self.steps[name])
+        return self.steps[name]
 
     def _add_report(self, event: StepReported) -> ReportLine:
-        if event.step in self.steps:
-            self.steps[event.step].messages.append(event.text)
+        if step := self.steps.get(event.step):
+            step.messages.append(event.text)
+            if step.state == "working" and _REMINDER not in event.text:
+                step.reason = event.text
         return ReportLine(event.number, event.time, event.component, event.level, event.text, event.target)
 
 
@@ -197,7 +255,7 @@ def step_text(step: StepView, lines: Sequence[ReportLine]) -> str:
         f"Step:       {step.id}",
         *([f"Title:      {step.title}"] if step.title != step.id else []),
         f"Target:     {step.target}",
-        f"Phase:      {step.phase}",
+        f"Stage:      {step.kind.stage}",
         f"Outcome:    {step.outcome}",
         f"Duration:   {took}{usual}",
         *([f"Attempts:   {step.attempts}"] if step.attempts else []),
@@ -228,4 +286,7 @@ def _recorded(step: StepRecord) -> StepView:
         attempts=step.attempts,
         changes=f"{step.changes}\n{_NOT_STORED}" if step.changes else "",
         messages=[step.text] if step.text else [],
+        reason=step.text.rpartition("\n")[2],
+        first_began=step.began,
+        ended=step.ended,
     )

@@ -85,7 +85,7 @@ class StepRecord:
     """The record of a step of a run: its outcome ("running" until it ends), times and attempts.
 
     `text` says what it changed or why it failed. `changes` lists every change with its number of lines, one a line;
-    contents are never recorded. `began` is in seconds since the epoch, `seconds` is the duration.
+    contents are never recorded. `began` and `ended` are in seconds since the epoch, `seconds` is the duration.
     """
 
     id: str
@@ -98,6 +98,7 @@ class StepRecord:
     attempts: int
     text: str
     changes: str = ""
+    ended: float | None = None
 
 
 @dataclass(frozen=True, slots=True)

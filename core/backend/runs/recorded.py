@@ -45,4 +45,5 @@ def _record(entries: Sequence[JournalEntry]) -> StepRecord:
         max(entry.attempt for entry in entries),
         "\n".join(texts),
         "\n".join(changes),
+        None if outcome == "running" else last.time,
     )

@@ -254,7 +254,7 @@ ROWS: tuple[Row, ...] = (
             WHOLE + "a_slow_machine_causes_no_changes_in_the_plan",
             ENGINE + "runner.py::test_a_slow_step_holds_back_only_its_dependants",
             ENGINE + "runner.py::test_a_step_is_failed_at_its_deadline_with_what_it_was_doing",
-            "tui/runs/test_runs.py::test_the_details_of_a_step_open_from_the_matrix",
+            "tui/runs/test_runs.py::test_the_details_of_a_step_open_from_its_stage",
         ),
         "No soft deadline marks a step as slow: beside the time that it takes stands the time that it usually took.",
     ),

@@ -130,11 +130,16 @@ ENDPOINTS = [
 RUN = DeploymentStatus(7, "scale-workers-up", "running", NOON - 21, None, "ada@quay")
 
 
+def _step_id(target: str, phase: str) -> str:
+    phase = {"forget": "forget-endpoints", "remove": "pods/removed"}.get(phase, phase)
+    return f"{target}/{phase}" if target in ("alpha", "web", "lab") else f"alpha/{target}/{phase}"
+
+
 def info(target: str, phase: str, estimate: float | None = 8.0) -> StepInfo:
     """A step of a run."""
-    title = f"{phase} of {target}"
-    return StepInfo(id=f"alpha/{target}/{phase}", component="alpha", target=target, phase=phase, title=title,
-                    estimate=estimate)  # fmt: skip
+    name = _step_id(target, phase)
+    return StepInfo(id=name, component=name.partition("/")[0], target=target, phase=phase,
+                    title=f"{phase} of {target}", estimate=estimate)  # fmt: skip
 
 
 _MACHINES = ("kube-1", "kube-5")
@@ -184,7 +189,7 @@ def told(number: int, ago: float, text: str, level: Literal["info", "warning", "
 
 def finished(target: str, phase: str, outcome: Outcome = "done", text: str = "") -> StepFinished:
     """The event of a finished step."""
-    return StepFinished(time=NOON - 5, step=f"alpha/{target}/{phase}", outcome=outcome, seconds=4.5, text=text)
+    return StepFinished(time=NOON - 5, step=_step_id(target, phase), outcome=outcome, seconds=4.5, text=text)
 
 
 EVENTS: list[Event] = [

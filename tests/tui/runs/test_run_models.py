@@ -4,13 +4,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-import pytest
-
 from core.api.home.runs import Preview
 from core.api.status import ReportLine
 from core.engine.events import RunCancelled, RunPaused, RunResumed, StepRetried
 from tests.tui.fakes.data import EVENTS, NOON, PREVIEW, RECORD, RUN, finished, told
-from tui.runs.matrix import columns_with, matrix_header, matrix_line
 from tui.runs.plan import plan_heading, plan_rows
 from tui.runs.report import newest, report_lines, run_heading
 from tui.runs.run_view import RunView, step_text
@@ -39,7 +36,7 @@ def test_a_run_counts_finished_steps_and_estimates_the_remaining_time() -> None:
     run = RunView(RUN)
     lines = run.apply(EVENTS)
     assert [line.id for line in lines] == [1, 2, 3]
-    assert (run.done, len(run.steps), run.targets[:3], run.phases[0]) == (17, 39, ["alpha", "kube-1", "kube-5"], "pki")
+    assert (run.done, len(run.steps), run.clusters) == (17, 39, ["alpha"])
     assert run.remaining(NOON - 8) == 8.0 - 4 + 3 * 8.0
     run.apply([StepRetried(time=NOON, step="alpha/kube-5/etcd", attempt=1, wait=2, error="busy")])
     run.apply([RunPaused(time=NOON, reason="asked")])
@@ -71,27 +68,7 @@ def test_a_recorded_step_lists_its_changes_with_line_counts() -> None:
 def test_skipped_steps_do_not_count_as_progress() -> None:
     steps = (RECORD.steps[0], replace(RECORD.steps[1], outcome="skipped"))
     run = RunView.recorded(replace(RUN, state="cancelled", ended=NOON), replace(RECORD, steps=steps))
-    assert "1 of 2 steps" in "\n".join(plain(line) for line in run_heading("lab", run, 120, NOON, UNICODE))
-
-
-@pytest.mark.parametrize("phase", ["pki", "etcd", "conditions"])
-@pytest.mark.parametrize("width", [30, 60, 120])
-def test_the_matrix_fits_and_titles_are_aligned_with_their_columns(width: int, phase: str) -> None:
-    run = RunView(RUN)
-    run.apply(EVENTS)
-    columns, left = columns_with(run, run.phases.index(phase), width)
-    assert phase in columns.phases
-    assert columns.phases[0] == run.phases[left]
-    header = [plain(line) for line in matrix_header(columns, phase, UNICODE)]
-    line = matrix_line(run, "kube-5", columns, phase, UNICODE)
-    assert max(map(len, [*header, plain(line)])) <= width
-    assert plain(line)[18:].startswith("[") == (phase == columns.phases[0])
-    for at, name in enumerate(columns.phases):
-        place = 18 + at * (columns.width + 2)
-        assert header[at % len(header)][place:].startswith(name[:2])
-        assert (plain(line)[place:].startswith("[◐]")) == (name == phase == "etcd")
-    assert header[0].rstrip().endswith("…") == columns.more
-    assert header[0].lstrip().startswith("…") == (left > 0)
+    assert (run.done, len(run.steps)) == (1, 2)
 
 
 def test_the_heading_shows_the_state_of_a_run() -> None:
@@ -99,8 +76,6 @@ def test_the_heading_shows_the_state_of_a_run() -> None:
     failed = RunView.recorded(replace(RUN, state="failed", ended=NOON + 3600), RECORD)
     text = "\n".join(plain(line) for line in run_heading("lab", failed, 120, NOON + 9999, UNICODE))
     assert "✖ failed   1:00:21" in text
-    assert "2 of 2 steps" in text
-    assert "✖ kube-5: alpha/kube-5/etcd: no space on /var" in text
     assert "press D to deploy" in plain(run_heading("lab", None, 120, NOON, UNICODE)[0])
 
 

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from core.engine.events import EventsMissed, RunCancelled
+from core.engine.events import EventsMissed, RunCancelled, RunFinished
 from core.support.errors import Unreachable
 from tests.tui.conftest import Open
 from tests.tui.driving import Driven, dialog, text_of
@@ -17,10 +17,10 @@ from tui.app import GondolierApp
 from tui.dialogs.text import TextScreen
 from tui.runs.deployment_tab import DeploymentTab
 from tui.runs.live_runs_screen import LiveRunsScreen
-from tui.runs.matrix_lines import MatrixLines
 from tui.runs.run_screen import RunScreen
 from tui.runs.runs_screen import RunsScreen
 from tui.widgets.line_view import LineView
+from tui.widgets.text import plain
 
 
 def deployment_tab(driven: Driven) -> DeploymentTab:
@@ -29,30 +29,30 @@ def deployment_tab(driven: Driven) -> DeploymentTab:
     return content
 
 
-async def test_a_run_is_followed_with_matrix_progress_and_report(console: Open, fake: FakeBackend) -> None:
+async def test_a_run_is_followed_with_stages_progress_and_what_it_waits_for(console: Open, fake: FakeBackend) -> None:
     async with console() as driven:
         await driven.press("7")
         await driven.until(lambda: "17 of 39 steps" in driven.content)
         text = driven.content
         assert "Deployment 7 of lab   scale-workers-up   ◐ running   0:00:21 of about" in text
-        assert "● kube-1" in text
-        assert "◐ kube-5" in text
-        assert "warning: calico-node not ready" in text
+        assert "▸ ● machines" in text
+        assert "▸ ◐ etcd" in text
+        assert "81 % of the leader's log" in text
         fake.runs.coming.put_nowait(finished("kube-5", "etcd", "failed", "no space on /var"))
-        await driven.until(lambda: "✖ kube-5: etcd of kube-5: no space on /var" in driven.content)
+        await driven.until(lambda: "✖ kube-5  etcd: membership and settings" in driven.content)
         failed = replace(RUN, state="failed", ended=NOON)
         fake.runs.deployed = [failed, replace(failed, number=8, state="succeeded")]
         fake.runs.coming.put_nowait(None)
         await driven.until(lambda: "✖ failed" in driven.content)
         assert "Deployment 7" in driven.content
-        assert "press r to run again" in driven.content
+        assert "r  deploy again" in driven.content
 
 
-async def test_the_details_of_a_step_open_from_the_matrix(console: Open, fake: FakeBackend) -> None:
+async def test_the_details_of_a_step_open_from_its_stage(console: Open, fake: FakeBackend) -> None:
     async with console() as driven:
         await driven.press("7")
         await driven.until(lambda: "17 of 39 steps" in driven.content)
-        await driven.press("tab", "m", "down", "down", "enter")
+        await driven.press("tab", "down", "enter", *["down"] * 3, "enter")
         text = await wait_for_text(driven, TextScreen, "#text", "join etcd")
         assert "usually 8 s" in text
         assert "81 % of the leader's log" in text
@@ -60,32 +60,56 @@ async def test_the_details_of_a_step_open_from_the_matrix(console: Open, fake: F
         await wait_for_main_screen(driven)
 
 
-def matrix(driven: Driven) -> tuple[str, str]:
-    """The column titles of the matrix, and its lines."""
-    return text_of(driven.main.query_one("#run-head", LineView)), text_of(driven.main.query_one(MatrixLines))
-
-
-async def test_the_titles_follow_the_cursor_through_the_phases(console: Open, fake: FakeBackend) -> None:
+async def test_arrows_open_and_close_a_stage_and_the_cursor_keeps_its_line(console: Open, fake: FakeBackend) -> None:
     async with console() as driven:
-        await driven.press("7", "tab", "m")
-        await driven.until(lambda: "[" in matrix(driven)[1])
-        assert "conditions" not in matrix(driven)[0]
-        await driven.press(*["right"] * 28)
-        await driven.until(lambda: "published" in matrix(driven)[0])
-        assert "pki" not in matrix(driven)[0]
-        assert driven.main.query_one("#run-head").size.height == 2
-        await driven.press(*["left"] * 28)
-        await driven.until(lambda: "pki" in matrix(driven)[0])
+        await driven.press("7", "tab")
+        await driven.until(lambda: "17 of 39 steps" in driven.content)
+        stages = deployment_tab(driven).run_pane.stages
+        await driven.press("right", "down", "down")
+        assert "create the machine" in text_of(stages)
+        await driven.press("left")
+        assert "create the machine" not in text_of(stages)
+        assert stages.selected.key == "machines"
+        await driven.press("end")
+        fake.runs.coming.put_nowait(finished("web", "endpoints", "failed", "no gateway"))
+        await driven.until(lambda: "no gateway" in text_of(stages))
+        assert "81 % of the leader's log" in plain(stages.selected.line)
 
 
-async def test_a_failed_step_is_visible_and_under_the_cursor(console: Open, fake: FakeBackend) -> None:
-    fake.runs.happened.append(finished("web", "endpoints", "failed", "no gateway"))
+async def test_the_report_is_a_key_away_and_streams_below_the_stages_on_a_tall_screen(console: Open) -> None:
     async with console() as driven:
+        await driven.resize(80, 24)
         await driven.press("7")
-        await driven.until(lambda: "✖" in matrix(driven)[1].splitlines()[-1][18:])
-        assert "endpoints" in matrix(driven)[0]
-        await driven.press("tab", "m", "enter")
-        await wait_for_text(driven, TextScreen, "#text", "no gateway")
+        await driven.until(lambda: "17 of 39 steps" in driven.content)
+        pane = deployment_tab(driven).run_pane
+        assert (pane.stages.display, pane.report.display) == (True, False)
+        await driven.press("m")
+        assert (pane.stages.display, pane.report.has_focus) == (False, True)
+        await driven.until(lambda: "warning: calico-node not ready" in text_of(pane.report))
+        await driven.press("m")
+        await driven.resize(160, 45)
+        assert (pane.stages.has_focus, pane.report.display) == (True, True)
+
+
+async def test_a_run_ends_with_the_addresses_and_what_to_do_next(
+    console: Open, fake: FakeBackend, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    opened: list[str] = []
+    monkeypatch.setattr(GondolierApp, "open_url", lambda app, url, new_tab=True: opened.append(url))
+    async with console() as driven:
+        await driven.resize(160, 45)
+        await driven.press("7", "tab")
+        await driven.until(lambda: "17 of 39 steps" in driven.content)
+        pane = deployment_tab(driven).run_pane
+        fake.runs.deployed = [replace(RUN, state="succeeded", ended=NOON)]
+        fake.runs.coming.put_nowait(RunFinished(time=NOON, deployment=7, state="succeeded", counts={}))
+        fake.runs.coming.put_nowait(None)
+        await driven.until(lambda: "http://203.0.113.20:80" in text_of(pane.stages))
+        assert "gondolier kubectl lab/alpha get pods -A" in text_of(pane.stages)
+        assert not pane.report.display
+        line = next(at for at, text in enumerate(text_of(pane.stages).splitlines()) if "203.0.113.20" in text)
+        await driven.press(*["down"] * line, "enter")
+        assert opened == ["http://203.0.113.20:80"]
 
 
 async def test_failures_are_filtered_and_the_failed_step_is_opened(console: Open, fake: FakeBackend) -> None:
@@ -148,7 +172,7 @@ async def test_lost_events_are_replaced_by_the_record(console: Open, fake: FakeB
         fake.runs.coming.put_nowait(EventsMissed(time=NOON, count=3))
         fake.runs.coming.put_nowait(None)
         await driven.until(lambda: fake.runs.called("record") == [("record", "lab", 7)])
-        await driven.until(lambda: "2 of 2 steps" in driven.content and "no space on /var" in driven.content)
+        await driven.until(lambda: "no space on /var" in driven.content)
 
 
 async def test_an_unreadable_run_is_reported(console: Open, fake: FakeBackend) -> None:
@@ -176,7 +200,7 @@ async def test_former_runs_show_report_document_and_changes(console: Open, fake:
         await wait_for_text(driven, TextScreen, "#text", "workers: 3")
         await driven.press("escape", "enter")
         await driven.until(lambda: isinstance(driven.app.screen, RunScreen))
-        await wait_for_text(driven, RunScreen, "#report-lines", "no space on /var")
+        await wait_for_text(driven, RunScreen, "StageLines", "no space on /var")
         await driven.press("escape", "escape")
         await wait_for_main_screen(driven)
 
@@ -198,6 +222,7 @@ async def test_the_addresses_of_a_report_open_in_a_browser(
     async with console() as driven:
         await driven.press("7", "tab")
         await driven.until(lambda: "17 of 39" in driven.content)
+        await driven.press("m")
         await driven.press("o")
         await driven.until(lambda: driven.notice == "the report contains no web address")
         fake.runs.coming.put_nowait(told(4, 1, "site http://10.7.0.21:80 (cloud)"))
