@@ -26,8 +26,8 @@ from core.cli.environments.journal import journal, read_only
 from core.cli.environments.lifecycle import abandon, action, deploy, destroy, plan
 from core.cli.environments.status import endpoints, environments, logs, stats, status
 from core.cli.environments.versions import versions
+from core.cli.k9s.command import k9s
 from core.cli.tools.bundle import bundle
-from core.cli.tools.k9s import k9s
 from core.cli.tools.openstack import image, orphans_
 from core.cli.tools.simulator import simulator
 

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
+from core.cli.k9s.scripts import command_line
 from core.cli.main import main
-from core.cli.tools.k9s_scripts import command_line
 from core.store.settings import read_settings
 from tui.themes.preferences import read_preferences
 

@@ -11,9 +11,9 @@ from typing import Any
 
 import click
 
+from core.cli.k9s.scripts import command_line
 from core.cli.output import print_data, say
 from core.cli.running import FAILED, stop
-from core.cli.tools.k9s_scripts import command_line
 
 _OTHERS = re.compile(r"\$\{?(COL-|FILTER\b|USER\b|GROUPS\b|POD\b)")
 _SHIFTED = dict(zip("1234567890", "!@#$%^&*()", strict=True))
