@@ -19,7 +19,7 @@ from core.model.environment import Environment
 from core.model.ports.connections import ApplicationHost, application_hosts
 from core.model.schema.machine_names import machines
 from core.operations.journaling import OpenEntry
-from core.store.documents import parse_stored
+from core.store.documents import parse_stored, with_attachments
 from core.store.drafts import Draft
 from core.store.environments import EnvironmentRecord
 from core.store.own_draft import draft_of
@@ -165,7 +165,8 @@ class Records:
     def status(self, record: EnvironmentRecord) -> EnvironmentStatus:
         """The status of an environment, from the database alone."""
         try:
-            return declared_status(record, self.current_document(record))
+            declared = self.current_document(record)
+            return declared_status(record, declared and with_attachments(self.store, declared))
         except Trouble as trouble:
             return replace(declared_status(record, None), trouble=str(trouble))
 

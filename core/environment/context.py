@@ -43,6 +43,7 @@ from core.providers.base import Cloud, CloudMachine, InventoryHost, MachineSpec
 from core.providers.factory import ProviderContext, open_provider
 from core.providers.machine_context import MachineContext
 from core.providers.provisioning import inspect_host
+from core.store.documents import with_attachments
 from core.store.keys import host_key_file, keys_directory
 from core.store.machines import MachineRecord
 from core.store.replacements import pending_replacements as unwanted_machines
@@ -60,7 +61,7 @@ MachineOwner = KubernetesCluster | DockerStandaloneHost
 class EnvironmentContext:
     """Everything that steps and status checks of an environment need; opening it creates nothing.
 
-    `declared` is what the document says, `environment` the same with the catalogue's applications filled in.
+    `declared` is what the document says, `environment` the same with files and the catalogue filled in.
     `clusters` and `hosts` hold a context for every declared cluster and Docker host, in the document's order;
     `existing` is the provider's cluster, if it has one. `taken` are names that a person typed to take machines over,
     `facts` those of the reachable machines. `former` are the names of machines that an inventory no longer has.
@@ -76,8 +77,9 @@ class EnvironmentContext:
         self.store = store
         self.declared = environment
         self.record_at_opening = store.environments.get(environment.name)
+        whole = with_attachments(store, environment)
         # A removal needs no catalogue, which may have changed since.
-        self.environment = environment if removing else expand_as_deployed(store, environment)
+        self.environment = whole if removing else expand_as_deployed(store, whole)
         self.name = environment.name
         self.keys = keys_directory(store.home, self.name)
         self.cloud: Cloud = open_provider(ProviderContext(environment, store, artifact_cache(), self._inspect_host))

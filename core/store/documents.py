@@ -1,9 +1,11 @@
-"""Parses stored documents."""
+"""Parses stored documents, and looks up the content of the files that they name."""
 
 from __future__ import annotations
 
 from functools import lru_cache
 
+from core.model.attachments.expansion import with_contents
+from core.model.attachments.paths import named_paths
 from core.model.document import DocumentError, parse
 from core.model.environment import Environment
 from core.store.own_draft import draft_of
@@ -26,6 +28,22 @@ def parse_stored(text: str, environment: str) -> Environment:
             where=environment,
             fix="correct the document and run `gondolier apply`",
         ) from error
+
+
+def with_attachments(store: Store, declared: Environment) -> Environment:
+    """The environment with the stored content of its paths in its components.
+
+    Raises:
+        Trouble: the home lacks one.
+    """
+    contents = {}
+    for named in named_paths(declared):
+        content = store.attachments.get(declared.attachments.get(named.path, ""))
+        if content is None:
+            fix = "save the document again with `gondolier apply FILE`"
+            raise Trouble(f"the content of {named.path} is not stored", where=declared.name, fix=fix)
+        contents[named.path] = content
+    return with_contents(declared, contents)
 
 
 def is_simulated(store: Store, environment: str) -> bool:

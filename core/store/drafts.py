@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import sqlite3
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
+from core.store.attachments import Attachments
 from core.store.database import Database
 from core.store.environments import Environments
 from core.support.errors import Refusal
@@ -34,22 +35,37 @@ class Draft:
 class Drafts:
     """The table of drafts, with at most one per author and environment."""
 
-    def __init__(self, database: Database, environments: Environments, clock: Callable[[], float]) -> None:
+    def __init__(
+        self, database: Database, environments: Environments, attachments: Attachments, clock: Callable[[], float]
+    ) -> None:
         self._database = database
         self._environments = environments
+        self._attachments = attachments
         self._clock = clock
 
-    def save(self, environment: str, document: str, author: str, base: int | None = None) -> Draft:
+    def save(
+        self,
+        environment: str,
+        document: str,
+        author: str,
+        base: int | None = None,
+        contents: Mapping[str, bytes] | None = None,
+    ) -> Draft:
         """Save the author's draft, replacing an earlier one; the environment is created if it does not exist.
 
         `base` is the version that the text is based on, by default the current one. Each save creates a new id, so that
-        nobody deploys a text that was replaced in the meantime.
+        nobody deploys a text that was replaced in the meantime. `contents` are its attachments by digest, as far
+        as the home does not have them.
         """
         with self._database.transaction() as connection:
             record = self._environments.ensure(environment)
             base_version = record.version if base is None else base
+            replaced = self.of(environment, author)
             connection.execute("DELETE FROM drafts WHERE environment = ? AND author = ?", (record.id, author))
             cursor = connection.execute(_SAVE, (record.id, document, base_version, author, self._clock()))
+            self._attachments.keep(environment, document, contents or {})
+            if replaced is not None:
+                self._attachments.release(environment, replaced.document)
             return self.require(cursor.lastrowid or 0)
 
     def require(self, draft: int) -> Draft:

@@ -162,7 +162,16 @@ _TARGETS = "ALTER TABLE lines ADD COLUMN target TEXT NOT NULL DEFAULT ''"
 
 _SIMULATED = "ALTER TABLE operations ADD COLUMN simulated INTEGER NOT NULL DEFAULT 0"
 
-MIGRATIONS: tuple[str, ...] = (_FIRST, _OPERATIONS, _CHANGES, _OWNERS, _TARGETS, _SIMULATED)
+_ATTACHMENTS = """
+CREATE TABLE attachments (
+    environment TEXT NOT NULL REFERENCES environments (id) ON DELETE CASCADE,
+    digest      TEXT NOT NULL,
+    content     BLOB NOT NULL,
+    PRIMARY KEY (digest, environment)
+);
+"""
+
+MIGRATIONS: tuple[str, ...] = (_FIRST, _OPERATIONS, _CHANGES, _OWNERS, _TARGETS, _SIMULATED, _ATTACHMENTS)
 
 
 def migrate(connection: sqlite3.Connection, where: str, scripts: Sequence[str] = MIGRATIONS) -> None:

@@ -8,6 +8,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from types import TracebackType
 
+from core.store.attachments import Attachments
 from core.store.database import Database
 from core.store.deployments import Deployments
 from core.store.drafts import Drafts
@@ -44,7 +45,8 @@ class Store:
         prepare(self.home)
         self._database = database = Database(self.home / DATABASE)
         self.environments = Environments(database, clock)
-        self.drafts = Drafts(database, self.environments, clock)
+        self.attachments = Attachments(database, self.environments)
+        self.drafts = Drafts(database, self.environments, self.attachments, clock)
         self.deployments = Deployments(database, self.environments, self.drafts, clock)
         self.lines = Lines(database)
         self.journal = JournalTable(database, self.lines)

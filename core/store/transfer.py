@@ -18,6 +18,7 @@ _RUNS = "deployment IN (SELECT id FROM deployments WHERE environment = :id)"
 _ROWS: Mapping[str, str] = {
     "environments": "id = :id",
     "drafts": "environment = :id",
+    "attachments": "environment = :id",
     "deployments": "environment = :id",
     "lines": _RUNS,
     "journal": _RUNS,
@@ -65,7 +66,7 @@ def import_rows(database: Database, environments: Environments, content: bytes) 
     with database.transaction() as connection:
         if environments.get(environment["name"]):
             raise Refusal(f"an environment named {environment['name']} already exists")
-        for table in ("environments", "machines", "values"):
+        for table in ("environments", "machines", "values", "attachments"):
             _insert(connection, table, tables[table])
         for table in ("drafts", "endpoints"):
             _insert(connection, table, _without_ids(tables[table]))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 from core.api.home.documents import DocumentState, SavedDraft
@@ -155,6 +156,7 @@ async def open_form(
     *,
     notes: Sequence[str] = (),
     original: str | None = None,
+    file: Path | None = None,
 ) -> None:
     """Edit this text in a form, save it as the draft, and show the plan if the user wants to.
 
@@ -163,7 +165,7 @@ async def open_form(
     from tui.documents.document_screen import DocumentScreen
 
     result = await screen.app.push_screen_wait(
-        DocumentScreen(screen.shared, title, text, base, notes=notes, original=original)
+        DocumentScreen(screen.shared, title, text, base, notes=notes, original=original, file=file)
     )
     if result is None:
         return

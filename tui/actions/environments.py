@@ -183,7 +183,7 @@ async def new(screen: MainView) -> None:
 async def read_file(screen: MainView, path: str) -> None:
     """Create or change an environment from a file."""
     text = await screen.shared.backend().documents.read(Path(path))
-    await open_form(screen, f"Document from {path}", text, None)
+    await open_form(screen, f"Document from {path}", text, None, file=Path(path).expanduser())
 
 
 async def _ask_name(screen: MainView, title: str, suggested: str, help: str, label: str = "Name") -> str:

@@ -148,14 +148,20 @@ def problems_by_path(problems: Sequence[Problem]) -> dict[str, str]:
     """The message for each invalid field by its dotted path; "" is the key for the whole document."""
     messages: dict[str, str] = {}
     for problem in problems:
+        if problem.file != "document":
+            # It is in a file that the document names.
+            messages.setdefault("", str(problem))
+            continue
         field = "" if problem.field == "document" else problem.field
         messages.setdefault(field, f"found {problem.found}; allowed: {problem.allowed}")
     return messages
 
 
 def problem_of(entry: FormEntry, problems: Mapping[str, str]) -> str:
-    """The problem of a field itself, "" if there is none."""
-    return problems.get(dotted_path(entry.path), "")
+    """The problem of a field itself, or of a part of the data that is typed into it; "" if there is none."""
+    path = dotted_path(entry.path)
+    inner = (text for field, text in problems.items() if field.startswith((f"{path}[", f"{path}.")))
+    return problems.get(path) or (next(inner, "") if entry.type == "data" else "")
 
 
 # From models to lines

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from functools import partial
+from pathlib import Path
 from typing import ClassVar, Literal
 
 from textual.binding import Binding, BindingType
 
+from core.api.local.attachments import read_attachments
+from core.model.attachments.paths import Attachment
 from core.model.base import dotted_path
 from tui.dialogs.choose import Choice, ChooseScreen
 from tui.dialogs.confirm import ConfirmScreen
@@ -31,7 +34,8 @@ class DocumentScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=Fal
     """Ends with the environment's name and the next step after its draft was saved, else with None.
 
     `base` is the deployed version that the text is based on, `notes` are messages to show at the start. A text that
-    differs from `original` counts as changed from the start.
+    differs from `original` counts as changed from the start. Its paths begin at its `file`, or in the working
+    directory.
     """
 
     NAME = "form"
@@ -61,6 +65,7 @@ class DocumentScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=Fal
         *,
         notes: Sequence[str] = (),
         original: str | None = None,
+        file: Path | None = None,
     ) -> None:
         super().__init__(shared)
         self._title = title
@@ -68,6 +73,8 @@ class DocumentScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=Fal
         self._original = text if original is None else original
         self._notes = notes
         self._base = base
+        self._file = file
+        self._attachments: dict[str, Attachment] = {}
         self.form = DocumentForm(text)
         self.problems: Mapping[str, str] = {}
         self._show_all = False
@@ -95,12 +102,19 @@ class DocumentScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=Fal
 
     async def _validate(self) -> None:
         try:
-            problems = await self.shared.backend().documents.problems(self._text)
+            attachments = await self._read_attachments()
+            problems = await self.shared.backend().documents.problems(self._text, attachments=attachments)
         except Exception as error:
             self.show_notice(describe_error(error))
             return
         self.problems = problems_by_path(problems)
         self.show_form()
+
+    async def _read_attachments(self, *, again: bool = False) -> Mapping[str, Attachment]:
+        """The files that the text names; one that was read before is kept, because building it may take seconds."""
+        kept = {path: attachment for path, attachment in self._attachments.items() if not (again or attachment.trouble)}
+        self._attachments = kept | await read_attachments(self._text, self._file, kept)
+        return self._attachments
 
     def heading(self) -> Line:
         return form_heading(self._title, len(self.problems), self._text != self._original, self.shared.glyphs)
@@ -234,7 +248,8 @@ class DocumentScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=Fal
         try:
             while (edited := await edit_text(self.app, self._text, "environment.yaml", notes)) != self._text:
                 self._text, self.form = edited, DocumentForm(edited)
-                problems = await self.shared.backend().documents.problems(edited)
+                attachments = await self._read_attachments(again=True)
+                problems = await self.shared.backend().documents.problems(edited, attachments=attachments)
                 if not problems:
                     break
                 notes = [*map(str, problems), "correct the errors, or close the file unchanged to return to the form"]
@@ -249,7 +264,8 @@ class DocumentScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=Fal
 
     async def _save(self, next_step: NextStep) -> None:
         try:
-            name = await self.shared.backend().documents.save(self._text, base=self._base)
+            attachments = await self._read_attachments(again=True)
+            name = await self.shared.backend().documents.save(self._text, base=self._base, attachments=attachments)
         except Exception as error:
             self.show_notice(describe_error(error))
             self.action_problem()

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Protocol
 
 if TYPE_CHECKING:
     from core.api.home.choices import CloudChoices
+    from core.model.attachments.paths import Attachments
     from core.model.problem import Problem
 
 
@@ -73,6 +74,9 @@ class DocumentState:
 class DocumentsApi(Protocol):
     """Documents and drafts; no method touches a machine.
 
+    `attachments` are the files that a text names, from `core.api.local.attachments`: a backend opens no such path. It
+    stores their content, and the text with the digest of each.
+
     Raises (every method):
         Trouble: with a message for the user; Refusal if it is not allowed.
     """
@@ -83,7 +87,9 @@ class DocumentsApi(Protocol):
         """The drafts of all users, newest first."""
         ...
 
-    async def apply(self, text: str, file: str, base: int | None = None) -> str:
+    async def apply(
+        self, text: str, file: str, base: int | None = None, *, attachments: Attachments | None = None
+    ) -> str:
         """Save the text of a file as `save` does; returns a message with the warnings.
 
         Raises:
@@ -91,11 +97,13 @@ class DocumentsApi(Protocol):
         """
         ...
 
-    async def problems(self, text: str, file: str = "document") -> Sequence[Problem]:
+    async def problems(
+        self, text: str, file: str = "document", *, attachments: Attachments | None = None
+    ) -> Sequence[Problem]:
         """Every mistake in a text; none if it can be deployed."""
         ...
 
-    async def save(self, text: str, *, base: int | None = None) -> str:
+    async def save(self, text: str, *, base: int | None = None, attachments: Attachments | None = None) -> str:
         """Save a text as the draft of its environment, and return the name of the environment.
 
         `base` is the deployed version that it is based on, by default the current one.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 
@@ -12,10 +12,12 @@ from core.api.home.choices import CloudChoices
 from core.api.home.documents import DocumentState, SavedDraft
 from core.api.local.documents import document_text
 from core.backend.documents.choices import cloud_choices
+from core.backend.documents.submitted import check_document
 from core.backend.records import Records
 from core.catalogue import find_warnings, library
 from core.catalogue.kept_images import kept_image_warnings
 from core.environment.checks.document import find_mistakes
+from core.model.attachments.paths import Attachments
 from core.model.catalogue.expansion import expand
 from core.model.document import DocumentError, Problem, dump, parse
 from core.model.parsing.encoding import EncodingError
@@ -53,12 +55,15 @@ class Documents:
         self._records = records
         self.store = records.store
 
-    async def apply(self, text: str, file: str, base: int | None = None) -> str:
+    async def apply(
+        self, text: str, file: str, base: int | None = None, *, attachments: Attachments | None = None
+    ) -> str:
         """Save a document as a draft that is based on `base`, by default on what is deployed; mistakes are refused."""
-        environment = parse(text, file, extra_check=find_mistakes)
+        checked = check_document(self.store, text, file, attachments)
+        environment = checked.environment
         record = self.store.environments.get(environment.name)
-        self.store.drafts.save(environment.name, text, self.store.caller, base)
-        if record is not None and record.document == text:
+        checked.save(self.store, base)
+        if record is not None and record.document == checked.text:
             result = "no change, the document is already deployed"
         else:
             result = f"draft saved; `gondolier plan {environment.name}` shows what it changes"
@@ -99,17 +104,20 @@ class Documents:
                 ancestor = self._deployed_at(environment, min(base, draft.base))
                 yield SavedDraft(draft.author, draft.document, draft.base, draft.updated, ancestor)
 
-    async def problems(self, text: str, file: str = "document") -> Sequence[Problem]:
+    async def problems(
+        self, text: str, file: str = "document", *, attachments: Attachments | None = None
+    ) -> Sequence[Problem]:
         try:
-            parse(text, file, extra_check=find_mistakes)
+            check_document(self.store, text, file, attachments)
         except DocumentError as error:
             return error.problems
         return ()
 
-    async def save(self, text: str, *, base: int | None = None) -> str:
-        name = _environment_name(text)
-        self.store.drafts.save(name, text, self.store.caller, base)
-        return name
+    async def save(self, text: str, *, base: int | None = None, attachments: Attachments | None = None) -> str:
+        with _refusing_mistakes():
+            checked = check_document(self.store, text, "document", attachments)
+        checked.save(self.store, base)
+        return checked.environment.name
 
     async def discard(self, environment: str) -> None:
         record, own_draft = (
@@ -120,7 +128,9 @@ class Documents:
         if own_draft is None and others:
             raise Refusal(f"you have no draft of {environment}", fix=f"{', '.join(others)} can drop their own")
         if own_draft is not None:
-            self.store.drafts.discard(own_draft.id)
+            with self.store.transaction():
+                self.store.drafts.discard(own_draft.id)
+                self.store.attachments.release(environment, own_draft.document)
         if record.document is None and not others:
             self.store.environments.delete(environment)
 
@@ -215,7 +225,13 @@ def _environment_name(text: str) -> str:
     Raises:
         Refusal: it has mistakes.
     """
-    try:
+    with _refusing_mistakes():
         return parse(text, "document", extra_check=find_mistakes).name
+
+
+@contextmanager
+def _refusing_mistakes() -> Iterator[None]:
+    try:
+        yield
     except DocumentError as error:
         raise Refusal("; ".join(str(problem) for problem in error.problems)) from error

@@ -47,8 +47,15 @@ class _Document:
         return written_value(self.text, "environment") or parse(self.text, str(self.file)).name
 
     async def save(self, backend: BackendApi) -> str:
-        """Save it as the draft of its environment; returns a message with the warnings."""
-        return await backend.documents.apply(self.text, str(self.file))
+        """Save it as its environment's draft, with the files that it names; returns a message with the warnings."""
+        from core.api.local.attachments import read_attachments, unread_paths
+
+        file = None if str(self.file) == "-" else self.file
+        attachments = await read_attachments(self.text, file)
+        message = await backend.documents.apply(self.text, str(self.file), attachments=attachments)
+        fix = "remove its line from `attachments` to read it again"
+        unread = (f"warning: {path} is used as it was stored – {fix}" for path in unread_paths(self.text, file))
+        return "\n".join([message, *unread])
 
 
 def _file_parameters(command: Callable[..., Any]) -> Callable[..., Any]:

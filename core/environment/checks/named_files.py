@@ -9,6 +9,7 @@ from pydantic import BaseModel
 from core.cluster.spec.trusted_authorities import read_authorities
 from core.model.environment import Environment
 from core.model.schema.api_server import Oidc
+from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.registry import Registry
 from core.model.schema.secret import SecretReference
 from core.store.secrets import read_secret
@@ -35,7 +36,7 @@ def _readers(part: object) -> Iterator[Callable[[], object]]:
     """A reader for each secret and each certificate that a part of a document refers to."""
     if isinstance(part, SecretReference):
         yield lambda: read_secret(part)
-    elif isinstance(part, BaseModel):
+    elif isinstance(part, BaseModel) and not isinstance(part, KubernetesManifest):
         if isinstance(part, Registry) and (file := part.ca):
             yield lambda: read_authorities(file)
         if isinstance(part, Oidc) and (authority := part.ca):

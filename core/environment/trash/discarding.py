@@ -9,12 +9,15 @@ from __future__ import annotations
 from pathlib import Path
 
 from core.cluster.etcd.snapshots import cluster_of
+from core.model.attachments.content import encode
 from core.providers.state_files import assignments_file
+from core.store.documents import parse_stored
 from core.store.keys import discard_directory, keys_directory
 from core.store.store import Store
 from core.store.trash import RETENTION_DAYS, Reason, Trash, TrashEntry, files_below
 
 ROWS, DOCUMENT, HOSTS, KEYS, SNAPSHOTS = "environment.sqlite", "document.yaml", "inventory.json", "keys", "snapshots"
+ATTACHMENTS = "attachments"
 """What the directory of an entry may contain."""
 
 
@@ -47,13 +50,20 @@ def trash_cluster(store: Store, environment: str, cluster: str, document: str) -
         files = _files_with_prefix(f"{KEYS}/clusters/{cluster}", keys) | {
             f"{SNAPSHOTS}/{path.name}": path for path in snapshots
         }
-        trash.add(entry, {**files, DOCUMENT: document.encode()})
+        trash.add(entry, {**files, **_attachments(store, environment, document), DOCUMENT: document.encode()})
     forget_values(store, environment, cluster)
     for snapshot in snapshots if entry else ():
         snapshot.unlink(missing_ok=True)
     # The keys go last: they show the next run that something is left.
     discard_directory(keys)
     return entry
+
+
+def _attachments(store: Store, environment: str, document: str) -> dict[str, bytes]:
+    """The content of a document's paths, because the entry may outlive the environment's records."""
+    digests = parse_stored(document, environment).attachments.values() if document else ()
+    contents = {f"{ATTACHMENTS}/{digest.partition(':')[2]}": store.attachments.get(digest) for digest in digests}
+    return {name: encode(content) for name, content in contents.items() if content is not None}
 
 
 def forget_values(store: Store, environment: str, cluster: str) -> None:

@@ -10,7 +10,18 @@ from core.cluster.etcd.restore_request import request_rebuild
 from core.cluster.etcd.snapshots import cluster_of, is_intact
 from core.cluster.spec.keyring import Keyring
 from core.engine.lock import acquire
-from core.environment.trash.discarding import DOCUMENT, HOSTS, KEYS, ROWS, SNAPSHOTS, forget_values, snapshots_of
+from core.environment.trash.discarding import (
+    ATTACHMENTS,
+    DOCUMENT,
+    HOSTS,
+    KEYS,
+    ROWS,
+    SNAPSHOTS,
+    forget_values,
+    snapshots_of,
+)
+from core.model.attachments.content import digest_of
+from core.model.attachments.paths import named_paths
 from core.model.document import DocumentError, dump, parse
 from core.model.environment import Environment
 from core.model.schema.cluster import KubernetesCluster
@@ -101,7 +112,9 @@ def _document_with(store: Store, entry: TrashEntry, file: Path) -> str:
         fix = f"apply a document that declares cluster {entry.cluster}, as {file} did; then try again"
         raise Refusal(message, where=name, fix=fix) from None
     if draft is None or draft.document != text:
-        store.drafts.save(name, text, store.caller, draft.base if draft else None)
+        trashed = (path.read_bytes() for path in files_below(file.parent / ATTACHMENTS).values())
+        contents = {digest: content for content in trashed if (digest := digest_of(content)) in text}
+        store.drafts.save(name, text, store.caller, draft.base if draft else None, contents)
     return text
 
 
@@ -111,7 +124,10 @@ def _merged(current: Environment | None, former: Environment, cluster: str) -> E
     used_names = {component.name for component in components}
     inside = {component.name for component in former.manifests(cluster)} | {pod.name for pod in former.pods(cluster)}
     added = [component for component in former.components if component.name in {cluster, *(inside - used_names)}]
-    return (current or former).model_copy(update={"components": (*components, *added)})
+    merged = (current or former).model_copy(update={"components": (*components, *added)})
+    digests = former.attachments | merged.attachments
+    attachments = {named.path: digests[named.path] for named in named_paths(merged)}
+    return merged.model_copy(update={"attachments": attachments})
 
 
 def _refuse_other_keys(directory: Path, trashed: Path) -> None:

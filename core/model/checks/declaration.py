@@ -29,7 +29,7 @@ def contradictions(declaration: Declaration) -> list[Contradiction]:
         *machine_name_contradictions(declaration),
         *_check_component_names(declaration),
         *_check_components(declaration),
-        *repeated_objects(_manifests(declaration)),
+        *repeated_objects(_manifests(declaration), declaration.provider.namespace_of_pods),
         *port_host_contradictions(declaration),
         *shared_address_contradictions(declaration),
         *addon_contradictions(declaration),

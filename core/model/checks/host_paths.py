@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import posixpath
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
 from core.model.base import Path
@@ -17,7 +17,12 @@ from core.model.schema.pod import KubernetesPod
 
 def host_path_contradictions(declaration: Declaration, allowed: Sequence[str]) -> Iterator[Contradiction]:
     """Find all mounted directories of machines that are not inside an allowed one."""
-    for path, host_path in _mounted_paths(declaration):
+    return forbidden_paths(_mounted_paths(declaration), allowed)
+
+
+def forbidden_paths(mounted: Iterable[tuple[Path, str]], allowed: Sequence[str]) -> Iterator[Contradiction]:
+    """Find those of these directories, each with its path in the data, that are not inside an allowed one."""
+    for path, host_path in mounted:
         if not is_permitted(host_path, allowed):
             listed = ", ".join(allowed) or "none"
             yield Contradiction(
@@ -41,14 +46,14 @@ def _mounted_paths(declaration: Declaration) -> Iterator[tuple[Path, str]]:
                     if isinstance(volume, HostPathVolume):
                         yield (*base_path, "applications", position, "volumes", mount, "path"), volume.path
         elif isinstance(component, KubernetesManifest):
-            yield from _manifest_paths(component.manifests, (*base_path, "manifests"))
+            yield from mounted_by_objects(component.manifests, (*base_path, "manifests"))
 
 
-def _manifest_paths(data: Any, base_path: Path) -> Iterator[tuple[Path, str]]:
+def mounted_by_objects(data: Any, base_path: Path = ()) -> Iterator[tuple[Path, str]]:
     """Find the `hostPath.path` of all volumes in raw objects, at any depth."""
     items = data.items() if isinstance(data, dict) else enumerate(data) if isinstance(data, list | tuple) else ()
     for key, value in items:
         if key == "hostPath" and isinstance(value, dict) and isinstance(value.get("path"), str):
             yield (*base_path, key, "path"), value["path"]
         else:
-            yield from _manifest_paths(value, (*base_path, key))
+            yield from mounted_by_objects(value, (*base_path, key))

@@ -27,37 +27,44 @@ _FIELDS: tuple[tuple[Path, str, str], ...] = (
 )
 """The required fields of all objects, with patterns for their whole values."""
 
+_MANAGED_BY = "app.kubernetes.io/managed-by"
+"""Published manifests name the tool that made them here; a deployment replaces the value."""
+
 _NAMESPACE = re.compile(r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?")
 
 
 def manifest_contradictions(component: KubernetesManifest, base_path: Path) -> Iterator[Contradiction]:
     """Find all contradictions of a component; `base_path` is its path in the document."""
-    for index, manifest in enumerate(component.manifests):
-        yield from _check_object(manifest, (*base_path, "manifests", index))
+    for path, manifest in component.inline_objects(base_path):
+        yield from object_contradictions(manifest, path)
 
 
-def repeated_objects(components: list[tuple[Path, KubernetesManifest]]) -> Iterator[Contradiction]:
-    """Find objects that occur twice in a cluster, in the same or in different components."""
+def repeated_objects(components: list[tuple[Path, KubernetesManifest]], namespace: str) -> Iterator[Contradiction]:
+    """Find objects that occur twice in a cluster; `namespace` is that of objects without one."""
     first: dict[tuple[str, Reference], Path] = {}
     for base_path, component in components:
-        for index, manifest in enumerate(component.manifests):
-            path: Path = (*base_path, "manifests", index)
-            if any(_check_object(manifest, path)):
+        for path, manifest in component.inline_objects(base_path):
+            if any(object_contradictions(manifest, path)):
                 continue
-            key = (component.cluster, reference(manifest))
+            key = (component.cluster, reference(manifest, namespace))
             first_path = first.setdefault(key, path)
             if first_path != path:
                 actual = f"{manifest['kind']} {manifest['metadata']['name']} again"
                 yield Contradiction((*path, "metadata", "name"), actual, "each object of a cluster once", (first_path,))
 
 
-def reference(manifest: Data) -> Reference:
-    """The reference that identifies a valid object in its cluster."""
+def reference(manifest: Data, namespace: str) -> Reference:
+    """The reference that identifies a valid object in its cluster, where `namespace` is the default."""
     group = manifest["apiVersion"].rpartition("/")[0]
-    return group, manifest["kind"], manifest["metadata"].get("namespace", "default"), manifest["metadata"]["name"]
+    return group, manifest["kind"], manifest["metadata"].get("namespace", namespace), manifest["metadata"]["name"]
 
 
-def _check_object(manifest: Data, base_path: Path) -> Iterator[Contradiction]:
+def object_contradictions(manifest: Any, base_path: Path) -> Iterator[Contradiction]:
+    """Find the mistakes of one object."""
+    if not isinstance(manifest, dict):
+        allowed = "a Kubernetes object: a mapping with apiVersion, kind, metadata.name"
+        yield Contradiction(base_path, "a text" if isinstance(manifest, str) else _describe(manifest), allowed)
+        return
     for path, pattern, allowed in _FIELDS:
         value = _value_at(manifest, path)
         if not isinstance(value, str) or re.fullmatch(pattern, value) is None:
@@ -80,7 +87,7 @@ def _check_labels(metadata: Data, base_path: Path) -> Iterator[Contradiction]:
         if not isinstance(entries, dict) or not all(isinstance(value, str) for value in entries.values()):
             yield Contradiction(path, "something else", "a mapping of texts to texts, with numbers in quotes")
         elif part == "labels":
-            for key in filter(is_reserved_label, entries):
+            for key in filter(is_reserved_label, entries.keys() - {_MANAGED_BY}):
                 yield Contradiction((*path, key), f"the label {key}", "other labels: this one is set automatically")
 
 

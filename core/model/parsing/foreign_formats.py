@@ -9,11 +9,15 @@ _DOCUMENT_FIELDS = frozenset({"environment", "provider", "components"})
 _DOCUMENT = "a document with environment, provider, components"
 
 _FORMATS: tuple[tuple[frozenset[str], str, str], ...] = (
-    (frozenset({"clusters", "users"}), "a kubeconfig", "; existing clusters cannot be added"),
+    (
+        frozenset({"clusters", "users"}),
+        "a kubeconfig",
+        "; to deploy to one of its clusters, use `provider: {kind: kubeconfig, context: NAME}`",
+    ),
     (
         frozenset({"apiVersion", "kind"}),
         "a Kubernetes object",
-        "; objects belong in `manifests` of a KubernetesManifest",
+        "; name this file in `files` of a KubernetesManifest",
     ),
     (frozenset({"?"}), "a Murano model", "; applications use the catalogue or an image"),
     (frozenset({"heat_template_version"}), "a Heat template", ""),

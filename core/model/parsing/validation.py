@@ -14,7 +14,7 @@ from core.model.problem import Problem
 
 Model = TypeVar("Model", bound=BaseModel)
 
-_MAX_ERRORS = 1000
+MAX_ERRORS = 1000
 """Maximum number of reported errors."""
 
 
@@ -25,13 +25,22 @@ def validate(model: type[Model], tree: Tree, file: str) -> tuple[Model | None, l
     try:
         return model.model_validate(tree.data), problems
     except ValidationError as error:
-        explained = [explain(item, tree, model) for item in causes(error)[:_MAX_ERRORS]]
+        errors = causes(error)
+    explained = [explain(item, tree, model) for item in errors[:MAX_ERRORS]]
+    if len(errors) > MAX_ERRORS:
+        problems.append(omitted_problems(file, tree.text.count("\n") + 1, len(errors) - MAX_ERRORS))
     problems += [
         problem_at(tree, file, item.path, item.found, item.allowed)
         for item in explained
         if item.path not in reported_paths
     ]
     return None, problems
+
+
+def omitted_problems(file: str, line: int, count: int) -> Problem:
+    """The problem that stands for those beyond `MAX_ERRORS`."""
+    allowed = f"none; a report lists the first {MAX_ERRORS}, so correct these and try again"
+    return Problem(file, line, "document", f"{count} more {'error' if count == 1 else 'errors'}", allowed)
 
 
 def problem_at(tree: Tree, file: str, path: Path, actual: str, allowed: str) -> Problem:

@@ -68,6 +68,12 @@ _BEGINNINGS = ("while scanning a simple key", "while scanning a quoted scalar")
 """Errors whose position is the end of the invalid part, which may be the end of the text."""
 
 
+_SEPARATOR = re.compile(r" +---\s*(#|$)")
+_INDENTED_SEPARATOR = (
+    "an indented `---`",
+    "`---` at the beginning of a line; in a KubernetesManifest, several documents after `manifests: |` or in `files`",
+)
+
 _MISSING_SPACE = re.compile(r"\s*(- +)?[\w.-]+:[^\s:/]")
 """A field without a space after its colon; YAML reads it as text that continues in the next line."""
 
@@ -81,6 +87,8 @@ def explain_yaml_error(error: MarkedYAMLError, text: str) -> UnreadableYaml:
     for number in _suspicious_lines(error, line):
         if description := describe_foreign_line(lines[number]) or find_confusable(lines[number]):
             return UnreadableYaml(number + 1, *description)
+    if _SEPARATOR.match(lines[line]):
+        return UnreadableYaml(line + 1, *_INDENTED_SEPARATOR)
     if description := describe_foreign_line(lines[0]):
         return UnreadableYaml(1, *description)
     if "mapping values" in str(error.problem) and line and _MISSING_SPACE.match(lines[line - 1]):

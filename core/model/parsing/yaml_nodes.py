@@ -4,16 +4,18 @@ from __future__ import annotations
 
 import json
 import re
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Any
 
 from yaml.composer import Composer
 from yaml.error import MarkedYAMLError
-from yaml.events import StreamEndEvent
+from yaml.events import DocumentEndEvent, ScalarEvent, StreamEndEvent
 from yaml.nodes import MappingNode, Node, ScalarNode
 from yaml.reader import ReaderError
 from yaml.resolver import BaseResolver
 
-from core.model.parsing.syntax_problems import UnreadableYaml
+from core.model.parsing.syntax_problems import UnreadableYaml, split_lines
 from core.model.parsing.yaml_errors import explain_yaml_error
 
 try:
@@ -32,6 +34,7 @@ PLAIN = "plain"
 """The tag of an unquoted scalar; the caller determines its type."""
 
 
+_NESTED = re.compile(rf"[\[{{]{{{MAX_DEPTH + 1}}}")
 _SURROGATE = re.compile(r"\\u[dD][89abAB]")
 _ESCAPE = re.compile(r"\\(?:u([dD][89abAB]..)\\u([dD][c-fC-F]..)|.)")
 
@@ -44,16 +47,42 @@ def compose(text: str) -> tuple[Node | None, int]:
     """
     if len(text) > MAX_LENGTH:
         raise UnreadableYaml(1, f"{len(text)} characters", f"a document of at most {MAX_LENGTH} characters")
-    try:
-        composer = _Composer(_join_surrogate_pairs(text))
+    with _explained(text):
+        composer = _Composer(_join_surrogate_pairs(text), MAX_VALUES)
         node = composer.get_node() if composer.check_node() else None
         return node, composer.second_document_line()
+
+
+def compose_all(text: str, max_values: int) -> Iterator[Node]:
+    """Parse the documents of a text one after another.
+
+    Raises:
+        UnreadableYaml: the text is not valid YAML, has too many values, or is nested too deeply.
+    """
+    with _explained(text):
+        composer = _Composer(_join_surrogate_pairs(text), max_values)
+        while composer.check_node():
+            if (node := composer.get_node()) is not None:
+                yield node
+
+
+@contextmanager
+def _explained(text: str) -> Iterator[None]:
+    try:
+        yield
     except ReaderError as error:
         raise _unprintable(text, chr(error.character)) from None
     except UnicodeEncodeError as error:
         raise _unprintable(text, text[error.start]) from None
     except MarkedYAMLError as error:
-        raise explain_yaml_error(error, text) from None
+        explained = explain_yaml_error(error, text)
+        # libyaml gives up on a long line where a field may begin, before it has passed on any of its brackets.
+        is_nested = _NESTED.search(split_lines(text)[explained.mistake.line - 1])
+        raise _too_deep(explained.mistake.line) if is_nested else explained from None
+
+
+def _too_deep(line: int) -> UnreadableYaml:
+    return UnreadableYaml(line, f"values nested more than {MAX_DEPTH} deep", f"at most {MAX_DEPTH} levels")
 
 
 def _unprintable(text: str, character: str) -> UnreadableYaml:
@@ -79,30 +108,37 @@ def _join_surrogates(high: str, low: str) -> str:
 class _Composer(Composer, Parser, BaseResolver):
     """Creates nodes, never objects, and limits the depth and number of values."""
 
-    def __init__(self, text: str) -> None:
+    def __init__(self, text: str, max_values: int) -> None:
         Parser.__init__(self, text)
         Composer.__init__(self)
         BaseResolver.__init__(self)
         self._depth = 0
         self._count = 0
+        self._max_values = max_values
 
     def compose_node(self, parent: Node | None, index: Any) -> Node | None:
         self._depth += 1
         self._count += 1
         if self._depth > MAX_DEPTH:
-            raise UnreadableYaml(
-                self._line(), f"values nested more than {MAX_DEPTH} deep", f"at most {MAX_DEPTH} levels"
-            )
-        if self._count > 2 * MAX_VALUES:
+            raise _too_deep(self._line())
+        if self._count > 2 * self._max_values:
             # Keys are nodes, too, hence the factor.
-            raise UnreadableYaml(self._line(), f"more than {MAX_VALUES} values", f"at most {MAX_VALUES} values")
+            limit = self._max_values
+            raise UnreadableYaml(self._line(), f"more than {limit} values", f"at most {limit} values")
         node = super().compose_node(parent, index)
         self._depth -= 1
         return node
 
     def second_document_line(self) -> int:
-        """The line of the next document, or 0 if there is none."""
-        return 0 if self.check_event(StreamEndEvent) else self._line()
+        """The line of the next document that is not empty, or 0 if there is none."""
+        while not self.check_event(StreamEndEvent):
+            line = self._line()
+            self.get_event()
+            content = self.get_event()
+            if not isinstance(content, ScalarEvent) or content.value or not self.check_event(DocumentEndEvent):
+                return line
+            self.get_event()
+        return 0
 
     def _line(self) -> int:
         mark: Any = getattr(self.peek_event(), "start_mark", None)

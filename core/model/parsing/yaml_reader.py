@@ -16,10 +16,10 @@ from yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
 from core.model.base import Path
 from core.model.parsing.confusables import describe_foreign_line
 from core.model.parsing.syntax_problems import SyntaxProblem, UnreadableYaml, split_lines
-from core.model.parsing.yaml_nodes import MAX_DEPTH, MAX_VALUES, PLAIN, TAG, compose
-from core.model.parsing.yaml_scalars import ScalarResolver, document_scalar
+from core.model.parsing.yaml_nodes import MAX_DEPTH, MAX_VALUES, PLAIN, TAG, compose, compose_all
+from core.model.parsing.yaml_scalars import ScalarResolver, document_scalar, is_manifests_field, object_scalar
 
-__all__ = ["Position", "SyntaxProblem", "Tree", "UnreadableYaml", "read"]
+__all__ = ["Position", "SyntaxProblem", "Tree", "UnreadableYaml", "read", "read_objects"]
 
 ValueType = Literal["text", "number", "truth value", "nothing", "mapping", "list"]
 
@@ -86,19 +86,42 @@ def read(text: str, resolve_scalar: ScalarResolver = document_scalar) -> Tree:
     node, second_document_line = compose(text)
     tree = Tree(text, positions={(): Position(1, "nothing")})
     if node is not None:
-        tree.data = _Reader(tree, resolve_scalar).value(node, (), None)
+        _Reader(resolve_scalar).fill(tree, node)
     if second_document_line:
         raise UnreadableYaml(second_document_line, "a second document", "one document in a file", tree.data)
     return tree
 
 
+def read_objects(text: str) -> Iterator[Tree]:
+    """Parse each document of a manifest file like kubectl, for which the last of duplicate fields counts.
+
+    Raises:
+        UnreadableYaml: the text is not valid YAML, is nested too deeply, or its aliases expand too far.
+    """
+    # Without aliases, a value takes at least two characters.
+    reader = _Reader(object_scalar, MAX_VALUES + len(text) // 2, unique_fields=False)
+    for node in compose_all(text, reader.max_values):
+        tree = Tree(text)
+        reader.fill(tree, node)
+        yield tree
+
+
 class _Reader:
     """Converts nodes to data. Aliases are expanded, and their expanded size counts."""
 
-    def __init__(self, tree: Tree, resolve_scalar: ScalarResolver) -> None:
-        self._tree = tree
+    def __init__(
+        self, resolve_scalar: ScalarResolver, max_values: int = MAX_VALUES, *, unique_fields: bool = True
+    ) -> None:
+        self.max_values = max_values
+        self._tree = Tree("")
         self._resolve_scalar = resolve_scalar
+        self._unique_fields = unique_fields
         self._count = 0
+
+    def fill(self, tree: Tree, node: Node) -> None:
+        """Give a tree the data of a document's node."""
+        self._tree = tree
+        tree.data = self.value(node, (), None)
 
     def value(self, node: Node, path: Path, key: Node | None) -> Any:
         line = _line(key or node)
@@ -106,6 +129,8 @@ class _Reader:
         if node.tag not in _KNOWN_TAGS:
             self._report(line, path, "a tag `!…`", "plain values without tags")
             node = ScalarNode(PLAIN, "", node.start_mark, node.end_mark)
+        if isinstance(node, ScalarNode) and node.style == "|" and self._is_pasted(path):
+            node = _pasted_documents(node)
         if isinstance(node, ScalarNode):
             data = self._scalar(node, path)
             self._tree.positions[path] = Position(line, _VALUE_TYPES[type(data)], node.value)
@@ -114,6 +139,9 @@ class _Reader:
         if isinstance(node, MappingNode):
             return self._mapping(node, path)
         return [self.value(item, (*path, index), None) for index, item in enumerate(node.value)]
+
+    def _is_pasted(self, path: Path) -> bool:
+        return self._resolve_scalar is document_scalar and is_manifests_field(path)
 
     def _mapping(self, node: MappingNode, path: Path) -> dict[Hashable, Any]:
         data: dict[Hashable, Any] = {}
@@ -128,7 +156,7 @@ class _Reader:
                     "text as a field's name",
                 )
                 self._report(line, path, *description)
-            elif key.value in lines:
+            elif key.value in lines and self._unique_fields:
                 actual = f"the duplicate field `{_shorten(key.value)}`, already in line {lines[key.value]}"
                 self._report(line, (*path, key.value), actual, "each field once")
             else:
@@ -169,9 +197,9 @@ class _Reader:
 
     def _check_limits(self, line: int, depth: int, values: int = 1) -> None:
         self._count += values
-        if self._count > MAX_VALUES:
+        if self._count > (limit := self.max_values):
             raise UnreadableYaml(
-                line, f"more than {MAX_VALUES} values, including expanded aliases", f"at most {MAX_VALUES} values"
+                line, f"more than {limit} values, including expanded aliases", f"at most {limit} values"
             )
         if depth > MAX_DEPTH:
             raise UnreadableYaml(
@@ -180,6 +208,12 @@ class _Reader:
 
     def _report(self, line: int, path: Path, actual: str, allowed: str) -> None:
         self._tree.mistakes.append(SyntaxProblem(line, path, actual, allowed))
+
+
+def _pasted_documents(block: ScalarNode) -> SequenceNode:
+    """The documents of a text after `|` as a list; empty lines before them keep their line numbers."""
+    documents = list(compose_all("\n" * _line(block) + block.value, MAX_VALUES))
+    return SequenceNode(f"{TAG}seq", documents, block.start_mark, block.end_mark)
 
 
 def _line(node: Node) -> int:

@@ -28,7 +28,7 @@ def document_scalar(text: str, path: Path) -> Scalar:
 
     For example, `NO`, `22:22`, `0022`, `1e3` and `2026-01-01` are texts.
     """
-    if _is_object(path):
+    if len(path) > 4 and is_manifests_field(path[:3]):
         return object_scalar(text, path[4:])
     if text in _KEYWORDS:
         return _KEYWORDS[text]
@@ -37,9 +37,9 @@ def document_scalar(text: str, path: Path) -> Scalar:
     return float(text) if _DECIMAL.fullmatch(text) else text
 
 
-def _is_object(path: Path) -> bool:
-    """Whether a path is inside `components[…].manifests`."""
-    return len(path) > 4 and (path[0], path[2]) == ("components", "manifests")
+def is_manifests_field(path: Path) -> bool:
+    """Whether a path is `components[…].manifests`."""
+    return len(path) == 3 and (path[0], path[2]) == ("components", "manifests")
 
 
 # Kubernetes tools parse YAML with sigs.k8s.io/yaml, which is based on goyaml.v2. Its words and numbers are defined in
@@ -81,6 +81,8 @@ def object_scalar(text: str, path: Path) -> Scalar:
 
 def _is_text(path: Path) -> bool:
     """Whether a path is a variable's value, the data of a ConfigMap or Secret, or one of the fields above."""
+    while path[:1] == ("items",):
+        path = path[2:]
     variable = path[-3:-2] == ("env",) and path[-1] == "value"
     return variable or path[:-1] in (("data",), ("stringData",)) or not _STRING_FIELDS.isdisjoint(path[-2:-1])
 

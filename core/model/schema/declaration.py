@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import Annotated
 
-from pydantic import Field
+from pydantic import BeforeValidator, Field
 
 from core.model.base import Boolean, Declared
 from core.model.schema.cluster import KubernetesCluster
@@ -15,7 +15,7 @@ from core.model.schema.machine_names import machines
 from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.providers import Provider
-from core.model.schema.strings import FilePath
+from core.model.schema.strings import Digest, DocumentPath, FilePath
 from core.support.errors import Refusal
 
 _NAME_PATTERN = r"^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$"
@@ -30,6 +30,10 @@ def require_environment_name(name: str) -> None:
         raise Refusal(f"`{name}` is not a valid name", fix=f"use {_NAME_RULE}")
 
 
+def _empty_if_none(value: object) -> object:
+    return {} if value is None else value
+
+
 class Declaration(Declared):
     """An environment's document before the check for contradictions."""
 
@@ -40,6 +44,9 @@ class Declaration(Declared):
     )
     provider: Provider
     bundle: FilePath | None = Field(None, description="the path of a file that `gondolier bundle` has written")
+    attachments: Annotated[dict[DocumentPath, Digest], BeforeValidator(_empty_if_none)] = Field(
+        {}, description="the digest of each path's stored content, as written when the document was saved"
+    )
     components: tuple[Component, ...] = Field((), max_length=2500, description="a list of at most 2500 components")
 
     @property

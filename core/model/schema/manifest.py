@@ -2,23 +2,70 @@
 
 from __future__ import annotations
 
-from typing import Any, Literal
+from collections.abc import Iterator
+from typing import Annotated, Any, Literal
 
-from pydantic import Field
+from pydantic import BeforeValidator, Field
 
-from core.model.base import Declared
-from core.model.schema.strings import DnsLabel
+from core.model.base import Declared, Path
+from core.model.schema.strings import DnsLabel, DocumentPath
+
+Object = dict[str, Any]
+
+_Item = Annotated[Object, BeforeValidator(lambda item: {} if item is None else item)]
+"""An object or a List; empty for a YAML document with nothing but comments, as Helm writes them."""
 
 
 class KubernetesManifest(Declared):
     """Kubernetes objects for a cluster; `core.model.checks.manifests` validates them.
 
-    Namespaced objects without a namespace belong to `default`.
+    Namespaced objects without a namespace belong to `default`. `manifests` are as written, until
+    `core.model.attachments.expansion` has opened their Lists and added the objects of `files`.
     """
 
     kind: Literal["KubernetesManifest"] = Field("KubernetesManifest", description="KubernetesManifest")
     name: DnsLabel
     cluster: DnsLabel = Field("", description="the name of a KubernetesCluster of this document")
-    manifests: tuple[dict[str, Any], ...] = Field(
+    files: tuple[DocumentPath, ...] = Field(
+        (), description="a list of paths of manifest files, folders or kustomizations, relative to the document"
+    )
+    manifests: tuple[_Item, ...] = Field(
         (), description="a list of Kubernetes objects, each with apiVersion, kind, metadata.name"
     )
+
+    def inline_objects(self, base_path: Path = ()) -> Iterator[tuple[Path, Object]]:
+        """The objects in `manifests`, each with its path; `base_path` is that of the component."""
+        for index, item in enumerate(self.manifests):
+            yield from objects_in(item, (*base_path, "manifests", index))
+
+
+def objects_in(item: Any, path: Path = ()) -> Iterator[tuple[Path, Any]]:
+    """The objects that kubectl finds in a YAML document, with their paths: none, itself, or the items of a List."""
+    if item is None or item == {}:
+        return
+    if not _is_list(item):
+        yield path, _without_empty_metadata(item)
+        return
+    # The items of a RoleList need not repeat their type (k8s.io/apimachinery, unstructured/helpers.go, `decodeToList`).
+    implied = {"apiVersion": item.get("apiVersion"), "kind": item["kind"].removesuffix("List")}
+    for index, inner in enumerate(item["items"] or ()):
+        is_untyped = isinstance(inner, dict) and implied["kind"] and implied.keys().isdisjoint(inner)
+        yield from objects_in(implied | inner if is_untyped else inner, (*path, "items", index))
+
+
+def _is_list(item: Any) -> bool:
+    is_named_so = isinstance(item, dict) and str(item.get("kind")).endswith("List")
+    return is_named_so and isinstance(item.get("items", ""), list | None)
+
+
+def _without_empty_metadata(manifest: Any) -> Any:
+    """Templates leave `namespace`, `labels`, `annotations` and their values empty, which Go reads as no text."""
+    if not isinstance(manifest, dict) or not isinstance(manifest.get("metadata"), dict):
+        return manifest
+    metadata = dict(manifest["metadata"])
+    for field in ("namespace", "labels", "annotations"):
+        if metadata.get(field) in (None, ""):
+            metadata.pop(field, None)
+        elif field != "namespace" and isinstance(metadata[field], dict):
+            metadata[field] = {key: "" if value is None else value for key, value in metadata[field].items()}
+    return manifest | {"metadata": metadata}

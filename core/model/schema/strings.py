@@ -59,6 +59,12 @@ def _file_path(text: str) -> str:
     raise invalid_value("an absolute path, or one that begins with `~/`")
 
 
+def _document_path(text: str) -> str:
+    if "://" in text:
+        raise invalid_value("a path, not a URL: download the file first")
+    return _printable(text)
+
+
 def _absolute_path(text: str) -> str:
     if text.startswith("/") and _printable(text) and ".." not in text.split("/"):
         return text
@@ -191,6 +197,15 @@ FilePath = Annotated[
     str, AfterValidator(_file_path), Field(description="an absolute path, or one that begins with `~/`")
 ]
 """A path on the operator's computer; absolute, because deployments run in separate processes."""
+
+DocumentPath = Annotated[
+    str,
+    Field(min_length=1, max_length=1024, description="the path of a file or folder, relative to the document"),
+    AfterValidator(_document_path),
+]
+"""A path that is read only once, by the front end that saves the document."""
+
+Digest = Annotated[str, Field(pattern=r"^sha256:[0-9a-f]{64}$", description="`sha256:` and 64 hexadecimal digits")]
 
 MachinePath = Annotated[str, AfterValidator(_absolute_path), Field(description="an absolute path without `..`")]
 MountPath = Annotated[str, AfterValidator(_mount_path), Field(description="an absolute path in the container")]

@@ -37,14 +37,20 @@ class DeclaredOwner:
 
 
 class DeclaredOwners:
-    """Maps the objects of a cluster to the components that declare them."""
+    """Maps the objects of a cluster to the components that declare them.
+
+    `repeated` are those declared twice, which a document does not show if only its context names the namespace.
+    """
 
     def __init__(self, context: WorkloadContext) -> None:
         self._tenant = tenant = context.tenant
         self._of_manifests: dict[tuple[str, str, str], dict[str, str]] = {}
+        self.repeated: list[ObjectRef] = []
         for component in context.manifests:
             for name in (reference_to(manifest, tenant) for manifest in component.manifests):
-                self._of_manifests.setdefault((*name.group_kind, name.name), {})[name.namespace] = component.name
+                components = self._of_manifests.setdefault((*name.group_kind, name.name), {})
+                self.repeated += [name] if name.namespace in components else []
+                components[name.namespace] = component.name
         self._of_pods = {
             (kind, name): DeclaredOwner(pod.name, tenant.labels(pod.name) | dict(labels))
             for pod in context.pods

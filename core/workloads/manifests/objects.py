@@ -72,7 +72,20 @@ def object_change(desired: DesiredObject, live: Object | None, after: Object) ->
     action: Action = "create" if live is None else "update"
     if desired.is_secret:
         return Change(action, str(desired.name), secret=True)
+    if live is None and desired.name.built_in == "CustomResourceDefinition":
+        after = _without_schemas(after)
     return Change(action, str(desired.name), before=_text(hide_secrets(live)), after=_text(hide_secrets(after, live)))
+
+
+def _without_schemas(definition: Object) -> Object:
+    """Published schemas have up to ten thousand lines, which would bury the rest of a plan."""
+    match definition:
+        case {"spec": {"versions": [*versions]} as spec} if all(isinstance(version, dict) for version in versions):
+            shortened = [
+                version | {"schema": "(not shown)"} if "schema" in version else version for version in versions
+            ]
+            return definition | {"spec": spec | {"versions": shortened}}
+    return definition
 
 
 def _text(live_object: Object | None) -> str:
@@ -85,7 +98,8 @@ def _text(live_object: Object | None) -> str:
 def _with_labels(component: str, manifest: Object, tenant: Tenant) -> Object:
     """The object with its identifying labels and the digest of its declaration."""
     digest = hashlib.sha256(msgspec.json.encode(manifest, order="sorted")).hexdigest()[:16]
-    metadata = manifest["metadata"]
+    # The output of `kubectl get` has fields with which the server would refuse an object.
+    metadata = {key: value for key, value in manifest["metadata"].items() if key not in _SERVER_FIELDS}
     labels = metadata.get("labels", {}) | tenant.labels(component) | {MANIFEST: component}
     annotations = metadata.get("annotations", {}) | {DIGEST: digest}
     return manifest | {"metadata": metadata | {"labels": labels, "annotations": annotations}}

@@ -131,6 +131,9 @@ class Manifests:
 
     async def _find_objects(self, cluster: Cluster) -> tuple[Live, tuple[ObjectRef, ...]]:
         """The live objects among those declared or in the inventory, and the inventory."""
+        if repeated := self._declared_owners.repeated:
+            what = f"{repeated[0]} is declared twice: with its namespace, and without one"
+            raise Refusal(what, where=cluster.name, fix="remove one of them")
         inventory = await read_inventory(cluster, self._context.tenant, self._component)
         live = await find_live(cluster, {desired.name for desired in self._desired} | set(inventory))
         await self._check_kinds(cluster)

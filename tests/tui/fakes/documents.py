@@ -9,6 +9,7 @@ from pathlib import Path
 
 from core.api.home.choices import CloudChoices
 from core.api.home.documents import DocumentState, SavedDraft
+from core.model.attachments.paths import Attachments
 from core.model.document import DocumentError, parse
 from core.model.problem import Problem
 from core.model.schema.declaration import require_environment_name
@@ -31,6 +32,7 @@ class FakeDocuments:
 
     states: dict[str, DocumentState] = field(default_factory=lambda: {"lab": DocumentState("lab", SAMPLE, None, 1)})
     files: dict[str, str] = field(default_factory=dict)
+    attachments: Attachments = field(default_factory=dict)
     clouds: dict[str, asyncio.Future[CloudChoices]] = field(default_factory=dict)
     failures: dict[str, Trouble] = field(default_factory=dict)
     calls: list[tuple[object, ...]] = field(default_factory=list)
@@ -50,22 +52,27 @@ class FakeDocuments:
         own = [] if state.draft is None else [SavedDraft(state.author, state.draft, state.base or 0, state.updated)]
         return [*own, *state.others]
 
-    async def apply(self, text: str, file: str, base: int | None = None) -> str:
+    async def apply(
+        self, text: str, file: str, base: int | None = None, *, attachments: Attachments | None = None
+    ) -> str:
         parse(text, file)
         return f"{await self.save(text, base=base)}: draft saved"
 
-    async def problems(self, text: str, file: str = "document") -> Sequence[Problem]:
+    async def problems(
+        self, text: str, file: str = "document", *, attachments: Attachments | None = None
+    ) -> Sequence[Problem]:
         try:
             parse(text, file)
         except DocumentError as error:
             return error.problems
         return ()
 
-    async def save(self, text: str, *, base: int | None = None) -> str:
+    async def save(self, text: str, *, base: int | None = None, attachments: Attachments | None = None) -> str:
         self._call("save", text, base)
         if problems := await self.problems(text):
             raise Refusal("; ".join(map(str, problems)))
         name = parse(text).name
+        self.attachments = attachments or {}
         state = self.states.get(name, DocumentState(name, None, None))
         self.states[name] = replace(state, draft=text, base=state.version if base is None else base, author="ada")
         return name

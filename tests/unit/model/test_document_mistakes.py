@@ -281,3 +281,23 @@ def test_too_many_components_are_rejected() -> None:
     many = "".join(f"- {{kind: DockerStandaloneHost, name: h{number}}}\n" for number in range(2501))
     with pytest.raises(DocumentError, match="a list of at most 2500 components"):
         parse(f"environment: lab\nprovider: {{kind: simulated}}\ncomponents:\n{many}")
+
+
+def test_errors_beyond_the_first_thousand_are_counted() -> None:
+    text = "environment: lab\nprovider: {kind: simulated}\n" + "".join(f"field{number}: 1\n" for number in range(1200))
+    with pytest.raises(DocumentError) as raised:
+        parse(text)
+    assert len(raised.value.problems) == 1001
+    assert raised.value.problems[-1].found == "200 more errors"
+
+
+@pytest.mark.parametrize("start", ["", "environment: lab\n", "components:\n", "components: ", "components:\n  - "])
+@pytest.mark.parametrize("end", ["", "\n", "]" * 100_000], ids=["open", "line", "closed"])
+def test_a_hundred_thousand_brackets_name_the_limit_of_levels(start: str, end: str) -> None:
+    with pytest.raises(DocumentError, match="at most 64 levels"):
+        parse(start + "[" * 100_000 + end)
+
+
+def test_a_kubeconfig_is_pointed_to_its_provider() -> None:
+    with pytest.raises(DocumentError, match=r"found a kubeconfig.*`provider: \{kind: kubeconfig, context: NAME\}`"):
+        parse("apiVersion: v1\nkind: Config\nclusters: []\nusers: []\n")

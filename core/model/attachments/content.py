@@ -1,0 +1,33 @@
+"""The stored form of what was read at a path: JSON, so that no later version reads the files differently."""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Callable
+from typing import Any
+
+import msgspec
+
+
+class Objects(msgspec.Struct, frozen=True, tag="manifests"):
+    """The objects of manifest files, in the order of the files."""
+
+    objects: tuple[dict[str, Any], ...]
+
+
+Content = Objects
+
+ContentOf = Callable[[str], Content | None]
+"""The stored content with a digest, None if there is none."""
+
+
+def encode(content: Content) -> bytes:
+    return msgspec.json.encode(content)
+
+
+def decode(encoded: bytes) -> Content:
+    return msgspec.json.decode(encoded, type=Content)
+
+
+def digest_of(encoded: bytes) -> str:
+    return f"sha256:{hashlib.sha256(encoded).hexdigest()}"

@@ -1,0 +1,52 @@
+"""Attachments: the content of the files that documents name, stored once for each environment and digest."""
+
+from __future__ import annotations
+
+import zlib
+from collections.abc import Mapping
+from functools import lru_cache
+
+from core.model.attachments.content import Content, decode
+from core.store.database import Database
+from core.store.environments import Environments
+
+_INSERT = "INSERT OR IGNORE INTO attachments (environment, digest, content) VALUES (?, ?, ?)"
+_COPY = """
+INSERT OR IGNORE INTO attachments (environment, digest, content)
+SELECT :id, digest, content FROM attachments WHERE environment != :id AND instr(:document, digest)
+"""
+_RELEASE = """
+DELETE FROM attachments WHERE environment = :id AND instr(:document, digest)
+AND NOT EXISTS (SELECT 1 FROM drafts WHERE environment = :id AND instr(document, digest))
+AND NOT EXISTS (SELECT 1 FROM deployments WHERE environment = :id AND instr(document, digest))
+"""
+
+
+class Attachments:
+    """The table of attachments. An environment keeps one as long as a draft or a deployment has its digest."""
+
+    def __init__(self, database: Database, environments: Environments) -> None:
+        self._database = database
+        self._environments = environments
+
+    def get(self, digest: str) -> Content | None:
+        """The content with this digest, or None; it is shared, and must not be changed."""
+        row = self._database.row("SELECT content FROM attachments WHERE digest = ? LIMIT 1", (digest,))
+        return _decoded(row["content"]) if row else None
+
+    def keep(self, environment: str, document: str, contents: Mapping[str, bytes]) -> None:
+        """Store contents by their digests; for the document's other digests, copy what other environments have."""
+        with self._database.transaction() as connection:
+            owner = self._environments.require(environment).id
+            connection.executemany(_INSERT, ((owner, digest, zlib.compress(data)) for digest, data in contents.items()))
+            connection.execute(_COPY, {"id": owner, "document": document})
+
+    def release(self, environment: str, document: str) -> None:
+        """Delete the attachments that only this document needed, which is no longer stored."""
+        with self._database.transaction() as connection:
+            connection.execute(_RELEASE, {"id": self._environments.require(environment).id, "document": document})
+
+
+@lru_cache(maxsize=64)
+def _decoded(compressed: bytes) -> Content:
+    return decode(zlib.decompress(compressed))
