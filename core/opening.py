@@ -5,15 +5,16 @@ The backend is imported on demand, so that neither `--help` nor the first paint 
 
 from __future__ import annotations
 
-import asyncio
 import os
-from contextlib import AbstractAsyncContextManager
+from collections.abc import Iterator
+from contextlib import AbstractAsyncContextManager, contextmanager
 from typing import TYPE_CHECKING
 
 from core.support.user import CALLER_VARIABLE
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi, ConsoleApi
+    from core.api.home.index import IndexApi
     from core.api.home.prompts import Prompts
 
 
@@ -24,8 +25,20 @@ def open_for_command(prompts: Prompts | None) -> AbstractAsyncContextManager[Bac
     return Backend.open(os.environ.get(CALLER_VARIABLE), prompts)
 
 
+@contextmanager
+def open_index() -> Iterator[IndexApi]:
+    """The names in the home, for answers that must not wait for the backend."""
+    from core.index import Index
+    from core.store.store import Store
+
+    with Store(caller=os.environ.get(CALLER_VARIABLE)) as store:
+        yield Index(store)
+
+
 async def open_for_console() -> ConsoleApi:
     """The backend for a console, which closes it; it is imported and opened in a thread."""
+    import asyncio
+
     from core.kube.client.lazy_imports import load_aiohttp
 
     # Load in parallel: reading certificates releases the GIL.

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from core.support.gc_tuning import tune_garbage_collection
 from core.support.startup import prepare_process
-from tui.state.start_options import StartOptions, parse_start_options
+from tui.state.start_options import KINDS, StartOptions, parse_start_options
 
 if TYPE_CHECKING:
     from core.api.backend import ConsoleApi
@@ -22,6 +22,14 @@ Run `gondolier --help` for commands that work in pipes and scripts, such as `gon
 
 _DRIVER = "TEXTUAL_DRIVER"
 """Set if a page of `gondolier serve` shows the console instead of a terminal."""
+
+_COMPLETE = "_GONDOLIER_COMPLETE"
+"""Set by a shell that asks for completions; it passes no arguments."""
+
+_PLURALS = sorted(
+    name for name in KINDS if name.isalpha() and name.endswith("s") and len(name) > 3 and name != "ingress"
+)
+"""One name of each kind, for completion and suggestions."""
 
 FRAME_RATE = ("TEXTUAL_FPS", "120")
 """Textual's frame rate: with the default of 60, a key may wait for the next frame as long as a page takes to paint."""
@@ -43,12 +51,11 @@ def main() -> None:
     """Open the console, or run the command line if there are arguments."""
     prepare_process()
     tune_garbage_collection()
-    options = parse_start_options(sys.argv[1:])
+    options = None if os.environ.get(_COMPLETE) else parse_start_options(sys.argv[1:])
     if options is None:
         from core.cli.main import main as command_line
-        from tui.terminal.serving import serve
 
-        command_line.add_command(serve)
+        command_line.add_console({"serve": "tui.terminal.serving:serve"}, _PLURALS)
         # One command opens the console, which `core` must not import.
         sys.exit(command_line(obj=_open_console))
     if not (_DRIVER in os.environ or (sys.stdin.isatty() and sys.stdout.isatty())):

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager, suppress
+from contextlib import asynccontextmanager
 from functools import cached_property, partial
 from typing import TYPE_CHECKING, TypeVar
 
@@ -20,7 +20,6 @@ from core.operations.connections import ClusterConnections, Connections
 from core.operations.contexts import ContextConnections, UserContexts
 from core.operations.tables import LiveTables
 from core.store.store import Store
-from core.support.errors import Trouble
 
 if TYPE_CHECKING:
     from core.api.home.prompts import Prompts
@@ -306,14 +305,5 @@ class Backend:
 
 def _open_store(caller: str | None) -> Store:
     store = Store(caller=caller)
-    _expire_trash(store)
+    store.expire_trash()
     return store
-
-
-def _expire_trash(store: Store) -> None:
-    """Every command deletes the expired entries of the trash; if that fails, `gondolier trash` says why."""
-    if (store.home / "trash").exists():
-        from core.store.trash import Trash
-
-        with suppress(Trouble):
-            Trash(store.home).expire()

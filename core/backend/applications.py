@@ -9,12 +9,15 @@ from contextlib import aclosing
 from core.api.logs import LogRecord
 from core.api.objects import ClusterRef
 from core.api.status import UsageStatus
-from core.backend.pod_logs import lines_of, pod_log
+from core.backend.pod_logs import pod_log
 from core.backend.records import Records
 from core.environment.checks.deployed import requiring_deployment
+from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts.actions import log_of_host, usage_of_host
+from core.kube.logs.lines import LogItem
+from core.kube.logs.merging import LogOptions, sort_records
 from core.kube.logs.merging import Records as LogRecords
-from core.kube.logs.merging import sort_records
+from core.model.ports.connections import ApplicationHost
 from core.model.schema.pod import KubernetesPod
 from core.support.errors import Refusal
 
@@ -25,32 +28,30 @@ class Applications:
     def __init__(self, records: Records) -> None:
         self._records = records
 
-    async def logs(self, environment: str, place: str, follow: bool = True) -> AsyncGenerator[str, None]:
-        """The log lines of a KubernetesPod's replicas or of a Docker host's containers, each after its source's name.
-
-        `place` is "COMPONENT" or "COMPONENT/APPLICATION".
-        """
+    async def logs(
+        self, environment: str, place: str, follow: bool = True, *, since: float | None = None, tail: int | None = None
+    ) -> AsyncGenerator[LogRecord, None]:
         declared = self._records.deployed(environment)
         component, application = self._records.application_host(declared, place)
-        async with self._records.context(declared) as context:
-            if isinstance(component, KubernetesPod):
-                await context.observe()
-                with requiring_deployment(component.cluster):
-                    api = await context.api(component.cluster)()
-                log = pod_log(api, context.tenant, component.name, application, follow)
-            else:
-                log = log_of_host(context, component.name, application, follow)
-            async with aclosing(log) as batches, aclosing(lines_of(batches)) as lines:
-                async for line in lines:
-                    yield line
+        # A log is resumed after its last line, so one existing line is read even if none is wanted.
+        options = LogOptions(application, _beginning(since), 1 if tail == 0 else tail)
+        records, is_skipping = LogRecords(ClusterRef(environment, component.name)), tail == 0
+        async with (
+            self._records.context(declared) as context,
+            aclosing(await _open_log(context, component, options, follow)) as batches,
+        ):
+            async for batch in batches:
+                for item in () if is_skipping else batch:
+                    yield records.of(item)
+                # An empty batch ends the existing lines of pods; those of a host fit into its first one.
+                is_skipping = is_skipping and bool(batch) and isinstance(component, KubernetesPod)
 
     async def host_logs(
         self, environment: str, host: str, application: str, *, since: float | None = None, tail: int | None = None
     ) -> AsyncGenerator[Sequence[LogRecord], None]:
-        begin = None if since is None else int((time.time() - since) * 1e9)
         records = LogRecords(ClusterRef(environment, host))
         async with self._records.context(self._records.deployed(environment)) as context:
-            log = log_of_host(context, host, application, True, since=begin, tail=tail)
+            log = log_of_host(context, host, application, True, since=_beginning(since), tail=tail)
             async with aclosing(log) as batches:
                 async for batch in batches:
                     yield sort_records([[records.of(item) for item in batch]])
@@ -64,3 +65,19 @@ class Applications:
             raise Refusal("resource usage is available for Docker hosts only", where=component.name, fix=fix)
         async with self._records.context(declared) as context:
             return await usage_of_host(context, component.name, application)
+
+
+async def _open_log(
+    context: EnvironmentContext, component: ApplicationHost, options: LogOptions, follow: bool
+) -> AsyncGenerator[Sequence[LogItem], None]:
+    if not isinstance(component, KubernetesPod):
+        return log_of_host(context, component.name, options.container, follow, since=options.since, tail=options.tail)
+    await context.observe()
+    with requiring_deployment(component.cluster):
+        api = await context.api(component.cluster)()
+    return pod_log(api, context.tenant, component.name, options, follow)
+
+
+def _beginning(since: float | None) -> int | None:
+    """The time so many seconds ago, in nanoseconds since the epoch."""
+    return None if since is None else max(0, int((time.time() - since) * 1e9))

@@ -25,6 +25,7 @@ from core.store.environments import EnvironmentRecord
 from core.store.own_draft import draft_of
 from core.store.store import Store
 from core.support.errors import NotFound, Refusal, Trouble
+from core.support.spelling import name_advice
 
 
 class Records:
@@ -81,11 +82,13 @@ class Records:
             NotFound: there is none.
         """
         component, _, application = place.partition("/")
-        host = application_hosts(declared).get(component)
-        if host is None:
-            raise NotFound(f"there is no pod or Docker host {component} in environment {declared.name}")
-        if application and application not in (candidate.name for candidate in host.applications):
-            raise NotFound(f"there is no application {application} in {component}")
+        hosts = application_hosts(declared)
+        if (host := hosts.get(component)) is None:
+            fix = name_advice(component, hosts, "its pods and Docker hosts")
+            raise NotFound(f"there is no pod or Docker host {component} in environment {declared.name}", fix=fix)
+        if application and application not in (names := [candidate.name for candidate in host.applications]):
+            fix = name_advice(application, names, "its applications")
+            raise NotFound(f"there is no application {application} in {component}", fix=fix)
         return host, application
 
     def check_action(self, environment: str, place: str, name: str) -> None:
@@ -95,7 +98,8 @@ class Records:
         component, _, part = place.partition("/")
         selected = next((candidate for candidate in status.components if candidate.name == component), None)
         if selected is None:
-            raise NotFound(f"there is no component {component} in environment {environment}")
+            fix = name_advice(component, (candidate.name for candidate in status.components), "its components")
+            raise NotFound(f"there is no component {component} in environment {environment}", fix=fix)
         requested = action(name)
         if selected.kind not in requested.kinds:
             raise Refusal(f"{name} is not an action of a {selected.kind}", where=component)
@@ -124,7 +128,7 @@ class Records:
         if part_kind is None:
             raise Refusal(f"{requested.id} is an action of the whole cluster", where=place)
         if part not in part_names[part_kind]:
-            known = f"its {part_kind}s: {', '.join(part_names[part_kind])}" if part_names[part_kind] else ""
+            known = name_advice(part, part_names[part_kind], f"its {part_kind}s")
             raise NotFound(f"there is no {part_kind} {part} in cluster {component}", fix=known)
 
     @asynccontextmanager

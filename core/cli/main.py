@@ -4,52 +4,78 @@ from __future__ import annotations
 
 import click
 
-from core.cli.backups.backup import backup
-from core.cli.backups.listing import backups
-from core.cli.backups.maintain import maintain
-from core.cli.backups.restore import recover, restore
-from core.cli.backups.rotate import rotate
-from core.cli.backups.transfer import export_, import_
-from core.cli.backups.trash import trash
-from core.cli.clusters.changes import changes
-from core.cli.clusters.compare import compare
-from core.cli.clusters.incident import incident
-from core.cli.clusters.kubectl import exec_, kubeconfig, kubectl
-from core.cli.clusters.why import why
 from core.cli.command_group import Commands
-from core.cli.environments.applying import apply, up
-from core.cli.environments.catalogue import catalogue
-from core.cli.environments.demo import demo
-from core.cli.environments.drafts import drafts
-from core.cli.environments.history import history
-from core.cli.environments.journal import journal, read_only
-from core.cli.environments.lifecycle import abandon, action, deploy, destroy, plan
-from core.cli.environments.status import endpoints, environments, logs, stats, status
-from core.cli.environments.versions import versions
-from core.cli.k9s.command import k9s
-from core.cli.tools.bundle import bundle
-from core.cli.tools.openstack import image, orphans_
-from core.cli.tools.simulator import simulator
+from core.cli.command_table import CommandTable
 
 _SECTIONS = {
-    "Get started": [demo, k9s],
-    "Declare and deploy": [up, apply, drafts, catalogue, plan, deploy, action, read_only, destroy, abandon],
-    "Show environments": [environments, status, endpoints, logs, stats, history, journal],
-    "Work with clusters": [kubectl, exec_, kubeconfig, why, changes, compare, incident],
-    "Maintain, back up and move": [
-        maintain,
-        rotate,
-        versions,
-        backup,
-        backups,
-        restore,
-        recover,
-        export_,
-        import_,
-        trash,
-    ],
-    "Prepare machines and clouds": [bundle, image, orphans_, simulator],
+    "Get started": {
+        "demo": "environments.demo:demo",
+        "k9s": "k9s.command:k9s",
+        "completion": "tools.support:completion",
+        "schema": "tools.support:schema",
+        "help": "tools.support:help_",
+    },
+    "Declare and deploy": {
+        "up": "environments.applying:up",
+        "apply": "environments.applying:apply",
+        "drafts": "environments.drafts:drafts",
+        "catalogue": "environments.catalogue:catalogue",
+        "plan": "environments.lifecycle:plan",
+        "deploy": "environments.lifecycle:deploy",
+        "action": "environments.lifecycle:action",
+        "read-only": "environments.journal:read_only",
+        "destroy": "environments.lifecycle:destroy",
+        "abandon": "environments.lifecycle:abandon",
+    },
+    "Show environments": {
+        "environments": "environments.listing:environments",
+        "status": "environments.status:status",
+        "endpoints": "environments.status:endpoints",
+        "logs": "environments.logs:logs",
+        "stats": "environments.status:stats",
+        "history": "environments.history:history",
+        "journal": "environments.journal:journal",
+    },
+    "Work with clusters": {
+        "kubectl": "clusters.kubectl:kubectl",
+        "exec": "clusters.kubectl:exec_",
+        "kubeconfig": "clusters.kubectl:kubeconfig",
+        "why": "clusters.why:why",
+        "changes": "clusters.changes:changes",
+        "compare": "clusters.compare:compare",
+        "incident": "clusters.incident:incident",
+    },
+    "Maintain, back up and move": {
+        "maintain": "backups.maintain:maintain",
+        "rotate": "backups.rotate:rotate",
+        "versions": "environments.versions:versions",
+        "backup": "backups.backup:backup",
+        "backups": "backups.listing:backups",
+        "restore": "backups.restore:restore",
+        "recover": "backups.restore:recover",
+        "export": "backups.transfer:export_",
+        "import": "backups.transfer:import_",
+        "trash": "backups.trash:trash",
+    },
+    "Prepare machines and clouds": {
+        "bundle": "tools.bundle:bundle",
+        "image": "tools.openstack:image",
+        "orphans": "tools.openstack:orphans_",
+        "simulator": "tools.simulator:simulator",
+    },
 }
+"""Where each command is defined; only the one that runs is imported."""
+
+_LOOKING = "`gondolier pods` opens a table in the console, and `gondolier kubectl ENVIRONMENT/CLUSTER …` runs kubectl"
+_HINTS = {
+    **dict.fromkeys(("get", "describe", "top"), _LOOKING),
+    **dict.fromkeys(("list", "ls", "ps"), "`gondolier environments` lists the environments"),
+    **dict.fromkeys(("create", "install"), "`gondolier up FILE` creates an environment"),
+    **dict.fromkeys(("delete", "down", "rm"), "`gondolier destroy ENVIRONMENT` removes one with its machines"),
+    "diff": "`gondolier plan ENVIRONMENT` shows what a deployment would change",
+    "version": "`gondolier --version` shows this program's, `gondolier versions` those of Kubernetes",
+}
+"""Answers to the commands of other programs."""
 
 _TABLES = """\b
 The console also opens on a table of any cluster in your kubeconfig:
@@ -61,8 +87,9 @@ The console also opens on a table of any cluster in your kubeconfig:
 
 @click.group(
     cls=Commands,
-    commands=[command for commands in _SECTIONS.values() for command in commands],
-    sections={heading: [str(command.name) for command in commands] for heading, commands in _SECTIONS.items()},
+    commands=CommandTable({name: f"core.cli.{place}" for part in _SECTIONS.values() for name, place in part.items()}),
+    sections=_SECTIONS,
+    hints=_HINTS,
     context_settings={"help_option_names": ["-h", "--help"]},
     epilog=_TABLES,
 )

@@ -1,32 +1,33 @@
 """Runs a command with an open backend, and turns errors into a sentence and an exit code.
 
 Exit codes: 0 done and every condition holds; 1 failed; 2 wrong usage; 3 the document is wrong; 4 refused, with the
-reason; 5 no such environment, component, deployment, context, namespace or object;
+reason; 5 no such environment, component, or whatever else an argument names;
 6 compared namespaces differ; 130 cancelled.
 
-The backend is imported when a command runs, so that help does not wait for its libraries.
+The backend and asyncio are imported when a command runs, so that help and completion do not wait for them.
 """
 
 from __future__ import annotations
 
-import asyncio
 import errno
 import json
 import signal
 import sys
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Awaitable, Callable, Iterable, Iterator
+from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 import click
 
-from core.api.home.prompts import Prompts
-from core.cli.consent import ask_losses
+from core.cli.arguments import Choice
 from core.cli.output import prompt, say
-from core.cli.prompts import ask_hidden, at_terminal
+from core.model.problem import DocumentError
 from core.opening import open_for_command
 from core.support.errors import NotFound, Refusal, Trouble
 
 if TYPE_CHECKING:
+    import asyncio
+
     from core.api.backend import BackendApi
     from core.api.home.foreground import Outcome
     from core.api.home.printer import Printer
@@ -41,7 +42,7 @@ _JSON = "gondolier.json"
 
 def json_option(command: Command) -> Command:
     """The options `--json` and `-o json`, for the parameter `as_json`."""
-    choice, text = click.Choice(["text", "json"]), "The format; `-o json` is the same as --json."
+    choice, text = Choice(["text", "json"]), "The format; `-o json` is the same as --json."
     output = click.option("-o", "--output", type=choice, is_eager=True, expose_value=False, callback=_note, help=text)
     return json_flag(output(command))
 
@@ -64,14 +65,28 @@ def _wants_json(context: click.Context, _option: click.Parameter, flag: bool) ->
 
 def run(work: Callable[[BackendApi], Awaitable[Result]]) -> Result:
     """Run one command with an open backend; errors become a sentence and an exit code."""
-    from core.model.document import DocumentError
+    import asyncio
+
+    from core.api.home.prompts import Prompts
+    from core.cli.consent import ask_losses
+    from core.cli.prompts import ask_hidden, at_terminal
 
     async def inside() -> Result:
         async with open_for_command(Prompts(ask_hidden, ask_losses) if at_terminal() else None) as backend:
             return await work(backend)
 
+    with reporting_errors():
+        try:
+            return asyncio.run(inside())
+        except asyncio.CancelledError:
+            stop(CANCELLED, "cancelled")
+
+
+@contextmanager
+def reporting_errors() -> Iterator[None]:
+    """Turn the errors of the block into a sentence and an exit code."""
     try:
-        return asyncio.run(inside())
+        yield
     except DocumentError as error:
         stop(WRONG_DOCUMENT, *(str(problem) for problem in error.problems))
     except NotFound as error:
@@ -84,12 +99,13 @@ def run(work: Callable[[BackendApi], Awaitable[Result]]) -> Result:
         if isinstance(error, BrokenPipeError) or is_output_error(error):
             raise
         stop(FAILED, f"failed: {error}")
-    except (KeyboardInterrupt, asyncio.CancelledError):
+    except KeyboardInterrupt:
         stop(CANCELLED, "cancelled")
 
 
 def run_foreground(start: Callable[[BackendApi, Printer], Awaitable[Outcome]], printer: Printer) -> NoReturn:
     """Wait for a run and print its report; the first Ctrl-C stops it gracefully."""
+    import asyncio
 
     async def work(backend: BackendApi) -> Outcome:
         task, signals = asyncio.ensure_future(start(backend, printer)), asyncio.Queue[signal.Signals]()
@@ -152,3 +168,11 @@ def is_output_error(error: OSError) -> bool:
 def print_json(value: Any) -> None:
     """Print a value as indented JSON."""
     say(json.dumps(value, indent=2))
+
+
+def print_result(message: str, *, as_json: bool, **fields: object) -> None:
+    """Print what a command has done; the JSON has these fields beside the message."""
+    if as_json:
+        print_json({**fields, "message": message})
+    else:
+        say(message)

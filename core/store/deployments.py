@@ -157,7 +157,8 @@ class Deployments:
         """
         row = self._database.row(f"{_SELECT} WHERE environments.name = ? AND number = ?", (environment, number))
         if row is None:
-            raise NotFound(f"there is no deployment {number} in environment {environment}")
+            fix = f"`gondolier history {environment}` lists them"
+            raise NotFound(f"there is no deployment {number} in environment {environment}", fix=fix)
         return _record(row)
 
     def require(self, deployment: int) -> Deployment:

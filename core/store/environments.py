@@ -10,6 +10,7 @@ from typing import Literal
 
 from core.store.database import Database
 from core.support.errors import NotFound, Refusal
+from core.support.spelling import DOCUMENT_SUFFIXES, did_you_mean
 
 EnvironmentState = Literal["new", "pending", "deploying", "ready", "deploy failure", "deleting", "delete failure"]
 
@@ -88,8 +89,16 @@ class Environments:
         """
         record = self.get(name)
         if record is None:
-            raise NotFound(f"there is no environment {name}", fix="`gondolier environments` lists them")
+            raise NotFound(f"there is no environment {name}", fix=self._advice(name))
         return record
+
+    def _advice(self, name: str) -> str:
+        if name.endswith(DOCUMENT_SUFFIXES):
+            return f"that is a file: use `gondolier up {name}`, or `gondolier apply {name}` and then the name in it"
+        names = [row["name"] for row in self._database.rows("SELECT name FROM environments")]
+        if (first := name.partition("/")[0]) in names:
+            return f"did you mean `{first}`?"
+        return did_you_mean(name, names, "`gondolier environments` lists them")
 
     def list(self) -> list[EnvironmentRecord]:
         """All environments, sorted by name."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from types import TracebackType
 
@@ -22,6 +22,7 @@ from core.store.machines import Machines
 from core.store.operations import Operations
 from core.store.transfer import export_rows, import_rows
 from core.store.values import Values
+from core.support.errors import Trouble
 from core.support.user import current_user
 
 
@@ -69,6 +70,14 @@ class Store:
     def import_environment(self, exported: bytes) -> None:
         """Import the rows from `export_environment`. Raises `Refusal` if the environment already exists."""
         import_rows(self._database, self.environments, exported)
+
+    def expire_trash(self) -> None:
+        """Every command deletes the expired entries of the trash; if that fails, `gondolier trash` says why."""
+        if (self.home / "trash").exists():
+            from core.store.trash import Trash
+
+            with suppress(Trouble):
+                Trash(self.home).expire()
 
     @property
     def version(self) -> tuple[int, int]:

@@ -17,6 +17,7 @@ from core.store.home import private_directory
 from core.store.keys import discard_directory, open_private_file, sync_directory, write_private
 from core.support.errors import NotFound, Trouble
 from core.support.scratch import is_scratch, scratch_directory
+from core.support.spelling import did_you_mean
 
 RETENTION_DAYS = 30
 FORMAT = 1
@@ -75,7 +76,15 @@ class Trash:
         for file in self._descriptions():
             if file.parent.name == name:
                 return _read(file)
-        raise NotFound(f"there is no entry {name} in the trash", fix="`gondolier trash` lists them")
+        ids = [file.parent.name for file in self._descriptions()]
+        # An id begins with the name of its environment, which is what people remember.
+        similar = [known for known in ids if known.startswith(f"{name}-")]
+        fix = (
+            f"did you mean `{similar[0]}`?"
+            if len(similar) == 1
+            else did_you_mean(name, ids, "`gondolier trash` lists them")
+        )
+        raise NotFound(f"there is no entry {name} in the trash", fix=fix)
 
     def latest(self, origin: str, reason: Reason, cluster: str = "") -> TrashEntry | None:
         """The newest entry of an environment or of one of its clusters."""

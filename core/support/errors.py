@@ -49,6 +49,10 @@ class NotFound(Trouble):
     """An environment, component or deployment does not exist."""
 
 
+class UnknownName(NotFound, Refusal):
+    """A name that does not exist, where callers expect a refusal: of a kind, a node or a catalogue entry."""
+
+
 class Unknown(Exception):
     """The desired state depends on something that is not known yet; the message names it ("the address of kube-2")."""
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import fcntl
 import os
 from collections.abc import AsyncGenerator, Callable
@@ -24,6 +23,9 @@ async def lock_file(
     Raises:
         OSError: the file cannot be created.
     """
+    # The quickest commands use `try_lock` and have no event loop.
+    import asyncio
+
     path.parent.mkdir(parents=True, exist_ok=True)
     reported = False
     while (descriptor := _try_lock_path(path, mode)) is None:

@@ -1,16 +1,16 @@
-"""Parses periods as users write them ("90s", "7d") and as Kubernetes prints them ("3d4h")."""
+"""Parses periods as users write them ("90s", "1h30m") and as Kubernetes prints them ("3d4h")."""
 
 from __future__ import annotations
 
 import re
 
-_PERIOD = re.compile(r"\d{1,6}[smhd]")
+_PERIOD = re.compile(r"(\d{1,6}(\.\d{1,6})?[smhd]){1,4}")
 _PART = re.compile(r"(\d+(?:\.\d+)?)([smhdwy])")
 _SECONDS = {"s": 1, "m": 60, "h": 3600, "d": 86400, "w": 7 * 86400, "y": 365 * 86400}
 
 
 def parse_period(text: str) -> float | None:
-    """The seconds of a positive whole number with one unit up to days, None for any other text."""
+    """The seconds of a positive period in units up to days, None for any other text."""
     return parse_duration(text) or None if _PERIOD.fullmatch(text) else None
 
 

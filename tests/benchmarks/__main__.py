@@ -7,6 +7,7 @@ import sys
 
 PARTS = (
     "bench_engine",
+    "bench_commands",
     "bench_console",
     "bench_start",
     "bench_screens",

@@ -10,7 +10,6 @@ import subprocess
 import sys
 from typing import ClassVar
 
-import click
 import pytest
 
 _SCRIPT = """
@@ -113,8 +112,8 @@ def test_arguments_run_the_command_line_including_serve(monkeypatch: pytest.Monk
 
         added: ClassVar[list[str | None]] = []
 
-        def add_command(self, command: click.Command) -> None:
-            self.added.append(command.name)
+        def add_console(self, places: dict[str, str], tables: object) -> None:
+            self.added.extend(places)
 
         def __call__(self, obj: object) -> int:
             return 7

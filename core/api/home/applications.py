@@ -26,8 +26,13 @@ class HostLogsApi(Protocol):
 class ApplicationsApi(HostLogsApi, Protocol):
     """Applications by their names in the document; `place` is "COMPONENT" or "COMPONENT/APPLICATION"."""
 
-    def logs(self, environment: str, place: str, follow: bool = True) -> AsyncGenerator[str, None]:
-        """The log lines of a pod's replicas or of a Docker host's containers, each after its source's name."""
+    def logs(
+        self, environment: str, place: str, follow: bool = True, *, since: float | None = None, tail: int | None = None
+    ) -> AsyncGenerator[LogRecord, None]:
+        """The log of a pod's replicas or of a Docker host's containers, oldest first.
+
+        `since` and `tail` are as in `LogQuery`, but `tail` may be 0.
+        """
         ...
 
     async def usage(self, environment: str, place: str) -> Sequence[UsageStatus]:

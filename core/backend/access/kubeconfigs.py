@@ -11,10 +11,11 @@ import yaml
 from core.backend.records import Records
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.api_server import declared_api_url
+from core.environment.backups.snapshots import named_cluster
 from core.environment.checks.deployed import requiring_deployment
 from core.environment.context import EnvironmentContext
 from core.kube.client.session import private_kubeconfig
-from core.support.errors import NotFound, Refusal
+from core.support.errors import Refusal
 
 
 class Kubeconfigs:
@@ -55,6 +56,4 @@ def own_cluster(context: EnvironmentContext, name: str) -> ClusterContext:
     if context.existing is not None:
         message = f"its cluster is that of context {context.existing.provider.context} in your own kubeconfig"
         raise Refusal(message, where=context.name)
-    if name not in context.clusters:
-        raise NotFound(f"there is no cluster {name} in environment {context.name}")
-    return context.clusters[name]
+    return named_cluster(context, name)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from core.catalogue import library
+from core.catalogue import entries, library
 from core.environment.checks.document import find_mistakes
 from core.model.catalogue.composition import Addition, AdditionRequest, NotSupported, append_components, build_addition
 from core.model.catalogue.entry import Entry
@@ -14,18 +14,20 @@ from core.model.environment import Environment
 from core.model.parsing.yaml_writer import to_plain_data, to_yaml
 from core.model.schema.declaration import Declaration
 from core.model.schema.docker_host import DockerStandaloneHost
-from core.support.errors import Refusal
+from core.support.errors import Refusal, UnknownName
+from core.support.spelling import did_you_mean, name_advice
 
 
 def entry_of(name: str) -> Entry:
     """The entry of this id.
 
     Raises:
-        Refusal: there is none.
+        UnknownName: there is none.
     """
     entry = library().entries.get(name)
     if entry is None or not entry.listed:
-        raise Refusal(f"the catalogue has no entry {name}", fix="`gondolier catalogue` lists them")
+        fix = did_you_mean(name, (known.id for known in entries()), "`gondolier catalogue` lists them")
+        raise UnknownName(f"the catalogue has no entry {name}", fix=fix)
     return entry
 
 
@@ -51,6 +53,10 @@ def with_entry(text: str, environment: Environment, request: AdditionRequest) ->
         Refusal: the entry cannot be added there.
         DocumentError: a parameter is missing or wrong, or a name is taken.
     """
+    names = [cluster.name for cluster in environment.clusters()]
+    if request.cluster and request.cluster not in names and not environment.provider.HAS_CLUSTER:
+        fix = name_advice(request.cluster, names, "its clusters")
+        raise UnknownName(f"there is no cluster {request.cluster}", where=environment.name, fix=fix)
     try:
         added = build_addition(request, library().entries)
     except NotSupported as error:
@@ -75,8 +81,8 @@ def _host(document: dict[str, Any], environment: Declaration, name: str) -> dict
             component.setdefault("applications", [])
             host_entry: dict[str, Any] = component
             return host_entry
-    names = ", ".join(host.name for host in environment.hosts()) or "it has none"
-    raise Refusal(f"there is no Docker host {name}", where=environment.name, fix=f"its Docker hosts: {names}")
+    fix = name_advice(name, (host.name for host in environment.hosts()), "its Docker hosts")
+    raise UnknownName(f"there is no Docker host {name}", where=environment.name, fix=fix)
 
 
 def _same(text: str, expected: Environment) -> bool:

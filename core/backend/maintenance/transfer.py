@@ -24,7 +24,8 @@ from core.environment.machine_ownership import claim_machines
 from core.operations.journaling import OpenEntry
 from core.store.documents import parse_stored
 from core.store.home import require_new_file
-from core.support.errors import Trouble
+from core.support.errors import NotFound, Trouble
+from core.support.spelling import name_advice
 
 
 class Transfer:
@@ -48,7 +49,10 @@ class Transfer:
     ) -> str:
         """Write "ENVIRONMENT[/COMPONENT]" with its keys and new snapshots to a new file; returns a sentence."""
         environment, _, component = target.rstrip("/").partition("/")
-        self._records.deployed(environment)
+        declared = self._records.deployed(environment)
+        if component and component not in (names := [part.name for part in (*declared.clusters(), *declared.hosts())]):
+            fix = name_advice(component, names, "its clusters and Docker hosts")
+            raise NotFound(f"there is no cluster or Docker host {component} in environment {environment}", fix=fix)
         require_new_file(file)
         secret = await passphrase()
         with self._entry("backup", target, target, str(file), *["--volumes"] * with_volumes) as entry:

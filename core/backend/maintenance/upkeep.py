@@ -16,6 +16,7 @@ from core.environment.rotation import refuse_rotation, renewal, rotation
 from core.environment.status.summary import live_status
 from core.operations.journaling import OpenEntry
 from core.support.errors import NotFound, Refusal, Trouble
+from core.support.spelling import did_you_mean
 
 
 class Maintenance:
@@ -103,7 +104,8 @@ class Maintenance:
         declared = self._records.deployed(environment)
         names = [component.name for component in declared.clusters() if cluster in ("", component.name)]
         if not names:
-            raise NotFound(f"there is no cluster {cluster} in environment {environment}".replace("  ", " "))
+            fix = did_you_mean(cluster, (component.name for component in declared.clusters()))
+            raise NotFound(f"there is no cluster {cluster} in environment {environment}".replace("  ", " "), fix=fix)
         self._refuse_change(environment, [cluster, *names])
         target = f"{environment}/{cluster}" if cluster else environment
         with self._records.journal.entry(

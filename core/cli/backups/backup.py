@@ -7,19 +7,29 @@ from pathlib import Path
 
 import click
 
+from core.cli.arguments import (
+    CLUSTER,
+    HOST,
+    Targets,
+    target_argument,
+)
 from core.cli.backups.passphrase import passphrase_option, read_passphrase
-from core.cli.output import print_progress, say
-from core.cli.running import run
+from core.cli.output import print_progress
+from core.cli.running import json_option, print_result, run
 
 volumes_option = click.option("--volumes", is_flag=True, help="Also save the data of local claims and Docker volumes.")
 
 
 @click.command()
-@click.argument("target", metavar="ENVIRONMENT[/CLUSTER]")
+@target_argument("ENVIRONMENT[/CLUSTER]", Targets((CLUSTER, HOST), alone=True))
 @click.argument("file", type=click.Path(dir_okay=False, path_type=Path))
 @volumes_option
 @passphrase_option
-def backup(target: str, file: Path, volumes: bool, passphrase_file: Path | None) -> None:
+@json_option
+def backup(target: str, file: Path, volumes: bool, passphrase_file: Path | None, as_json: bool) -> None:
     """Save an environment with its keys and the state of its clusters to a new FILE, encrypted with a passphrase."""
     passphrase = partial(read_passphrase, passphrase_file, new=True)
-    say(run(lambda backend: backend.transfer.backup(target, file, passphrase, print_progress, with_volumes=volumes)))
+    message = run(
+        lambda backend: backend.transfer.backup(target, file, passphrase, print_progress, with_volumes=volumes)
+    )
+    print_result(message, as_json=as_json, environment=target.partition("/")[0], file=str(file))

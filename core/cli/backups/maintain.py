@@ -8,6 +8,9 @@ from typing import TYPE_CHECKING
 import click
 
 from core.api.home.maintenance import Destination, Retention
+from core.cli.arguments import (
+    environment_argument,
+)
 from core.cli.backups.backup import volumes_option
 from core.cli.backups.passphrase import passphrase_option, read_passphrase
 from core.cli.output import printer
@@ -20,7 +23,7 @@ if TYPE_CHECKING:
 
 
 @click.command()
-@click.argument("environment")
+@environment_argument
 @click.option("--keep", default=14, show_default=True, type=click.IntRange(1), help="Snapshots and backups to keep.")
 @click.option("--days", default=60, show_default=True, type=click.IntRange(1), help="Delete those older than this.")
 @click.option("--to", metavar="DIRECTORY", type=click.Path(path_type=Path), help="Write an encrypted backup there.")

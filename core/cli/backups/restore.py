@@ -8,6 +8,11 @@ from pathlib import Path
 
 import click
 
+from core.cli.arguments import (
+    CLUSTER,
+    Targets,
+    target_argument,
+)
 from core.cli.backups.passphrase import passphrase_option, read_passphrase
 from core.cli.consent import accept_loss_option
 from core.cli.output import printer
@@ -16,7 +21,7 @@ from core.cli.running import json_option, require_name, run, run_foreground
 
 @click.command()
 @click.argument("file", type=click.Path(exists=True, dir_okay=False, path_type=Path))
-@click.option("--yes", is_flag=True, help="Do not ask for the name.")
+@click.option("-y", "--yes", is_flag=True, help="Do not ask for the name.")
 @click.option("--roll-back", is_flag=True, help="Undo an upgrade: also go back to the versions of that time.")
 @click.option("--no-volumes", is_flag=True, help="Leave the data of volumes as it is, even if FILE has some.")
 @accept_loss_option
@@ -48,8 +53,8 @@ def restore(
 
 
 @click.command()
-@click.argument("target", metavar="ENVIRONMENT/CLUSTER")
-@click.option("--yes", is_flag=True, help="Do not ask for the name.")
+@target_argument("ENVIRONMENT/CLUSTER", Targets((CLUSTER,)))
+@click.option("-y", "--yes", is_flag=True, help="Do not ask for the name.")
 @accept_loss_option
 @json_option
 def recover(target: str, yes: bool, accepted: tuple[str, ...], as_json: bool) -> None:

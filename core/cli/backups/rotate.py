@@ -6,6 +6,12 @@ from typing import TYPE_CHECKING
 
 import click
 
+from core.cli.arguments import (
+    CLUSTER,
+    Choice,
+    Targets,
+    target_argument,
+)
 from core.cli.output import printer
 from core.cli.running import json_option, run_foreground
 
@@ -16,8 +22,8 @@ if TYPE_CHECKING:
 
 
 @click.command()
-@click.argument("target", metavar="ENVIRONMENT[/CLUSTER]")
-@click.argument("what", type=click.Choice(("authorities", "encryption-key")))
+@target_argument("ENVIRONMENT[/CLUSTER]", Targets((CLUSTER,), alone=True))
+@click.argument("what", type=Choice(("authorities", "encryption-key")))
 @json_option
 def rotate(target: str, what: str, as_json: bool) -> None:
     """Replace the certificate authorities, or the key that encrypts Secrets in etcd, without an outage.

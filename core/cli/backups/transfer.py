@@ -8,31 +8,36 @@ from typing import TYPE_CHECKING
 
 import click
 
+from core.cli.arguments import (
+    environment_argument,
+)
 from core.cli.backups.passphrase import passphrase_option, read_passphrase
-from core.cli.output import print_progress, say
-from core.cli.running import run
+from core.cli.output import print_progress
+from core.cli.running import json_option, print_result, run
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
 
 
 @click.command(name="export")
-@click.argument("environment")
+@environment_argument
 @click.argument("file", type=click.Path(dir_okay=False, path_type=Path))
 @passphrase_option
-def export_(environment: str, file: Path, passphrase_file: Path | None) -> None:
+@json_option
+def export_(environment: str, file: Path, passphrase_file: Path | None, as_json: bool) -> None:
     """Export ENVIRONMENT with its keys to a new FILE, encrypted with a passphrase."""
 
     async def work(backend: BackendApi) -> str:
         return await backend.transfer.export(environment, file, partial(read_passphrase, passphrase_file, new=True))
 
-    say(run(work))
+    print_result(run(work), as_json=as_json, environment=environment, file=str(file))
 
 
 @click.command(name="import")
 @click.argument("file", type=click.Path(exists=True, dir_okay=False, path_type=Path))
 @passphrase_option
-def import_(file: Path, passphrase_file: Path | None) -> None:
+@json_option
+def import_(file: Path, passphrase_file: Path | None, as_json: bool) -> None:
     """Import the environment in FILE, written by `gondolier export`, and operate it from here."""
 
     async def work(backend: BackendApi) -> str:
@@ -40,4 +45,4 @@ def import_(file: Path, passphrase_file: Path | None) -> None:
             file, partial(read_passphrase, passphrase_file, new=False), print_progress
         )
 
-    say(run(work))
+    print_result(run(work), as_json=as_json, file=str(file))

@@ -9,9 +9,14 @@ from dataclasses import asdict
 import click
 
 from core.api.home.trash import TrashListing
+from core.cli.arguments import (
+    completing,
+)
 from core.cli.command_group import HelpGroup
 from core.cli.output import columns, say
-from core.cli.running import json_option, print_json, require_name, run
+from core.cli.running import json_option, print_json, print_result, require_name, run
+
+_complete_id = completing(lambda index, *_: index.trash())
 
 
 @click.group(cls=HelpGroup, invoke_without_command=True)
@@ -38,21 +43,24 @@ def _row(entry: TrashListing) -> list[str]:
 
 
 @trash.command()
-@click.argument("name", metavar="ID")
-def restore(name: str) -> None:
+@click.argument("name", metavar="ID", shell_complete=_complete_id)
+@json_option
+def restore(name: str, as_json: bool) -> None:
     """Restore the entry ID; where its machines are gone, the next deployment creates them."""
-    say(run(lambda backend: backend.trash.restore(name)))
+    print_result(run(lambda backend: backend.trash.restore(name)), as_json=as_json, id=name)
 
 
 @trash.command()
-@click.argument("name", metavar="[ID]", required=False)
-@click.option("--yes", is_flag=True, help="Do not ask.")
-def empty(name: str | None, yes: bool) -> None:
+@click.argument("name", metavar="[ID]", required=False, shell_complete=_complete_id)
+@click.option("-y", "--yes", is_flag=True, help="Do not ask.")
+@json_option
+def empty(name: str | None, yes: bool, as_json: bool) -> None:
     """Delete the entry ID, or all entries, for good."""
     entries = run(lambda backend: backend.trash.entries(name))
     if entries and not yes:
         _confirm(entries, name or "all")
-    say(run(lambda backend: backend.trash.empty([entry.id for entry in entries])))
+    ids = [entry.id for entry in entries]
+    print_result(run(lambda backend: backend.trash.empty(ids)), as_json=as_json, ids=ids)
 
 
 def _confirm(entries: Sequence[TrashListing], word: str) -> None:

@@ -10,37 +10,46 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from core.api.live.changes import Change, ChangesQuery, Timeline
-from core.api.objects import CONTEXT, ClusterRef
+from core.cli.arguments import (
+    CLUSTER,
+    Targets,
+    period,
+    target_argument,
+)
+from core.cli.clusters.places import locate_namespace, require_namespace
 from core.cli.output import columns, say
 from core.cli.running import FAILED, json_option, print_json, run, stop
 from core.support.errors import NotFound
-from core.support.periods import parse_period
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
+    from core.api.live.changes import Change, ChangesQuery, Timeline
 
 
 @click.command()
-@click.argument("places", nargs=-1, metavar="[PLACE]…")
-@click.option("--since", default="10m", show_default=True, help="How far back to go: 90s, 10m, 2h, 7d.")
+@target_argument("[PLACE]…", Targets((CLUSTER,), alone=True, contexts=True), "places", nargs=-1)
+@click.option(
+    "--since",
+    "seconds",
+    metavar="PERIOD",
+    default="10m",
+    show_default=True,
+    callback=period,
+    help="How far back to go: 90s, 10m, 1h30m, 7d.",
+)
 @json_option
-def changes(places: tuple[str, ...], since: str, as_json: bool) -> None:
+def changes(places: tuple[str, ...], seconds: float, as_json: bool) -> None:
     """List recent changes in clusters, newest first.
 
     PLACE is ENVIRONMENT, ENVIRONMENT/CLUSTER or @CONTEXT, the last two also with /NAMESPACE.
 
     Without a place: in the clusters of all environments, or else in the current context of your kubeconfig.
     """
-    seconds = parse_period(since)
-    if seconds is None:
-        raise click.BadParameter(f"{since!r}: write 90s, 10m, 2h or 7d", param_hint="--since")
 
     async def work(backend: BackendApi) -> list[Timeline]:
-        clusters = await backend.live.clusters()
-        queries = [changes_query(place, clusters, seconds) for place in places]
+        queries = [await _named_query(backend, place, seconds) for place in places]
         if not queries:
-            return [await backend.changes.read(await _default_query(backend, clusters, seconds))]
+            return [await backend.changes.read(await _default_query(backend, seconds))]
         return [await _read_named(backend, query) for query in queries]
 
     timelines = run(work)
@@ -61,13 +70,15 @@ async def _read_named(backend: BackendApi, query: ChangesQuery) -> Timeline:
     remembered = {change.namespace for change in timeline.changes}
     answering = [source.cluster for source in timeline.sources if not source.away]
     for ref, namespace in product(answering, set(query.namespaces) - remembered):
-        await backend.tables.require_namespace(ref, namespace)
+        await require_namespace(backend, ref, namespace)
     return timeline
 
 
-async def _default_query(backend: BackendApi, clusters: Sequence[ClusterRef], seconds: float) -> ChangesQuery:
+async def _default_query(backend: BackendApi, seconds: float) -> ChangesQuery:
     """The clusters of all environments, or kubectl's current context where there are none."""
-    own_clusters = tuple(ref for ref in clusters if not ref.context)
+    from core.api.live.changes import ChangesQuery
+
+    own_clusters = tuple(ref for ref in await backend.live.clusters() if not ref.context)
     current = () if own_clusters else tuple(context for context in await backend.contexts.list() if context.current)
     if not own_clusters and not current:
         raise NotFound("there is no cluster yet", fix="deploy an environment, or name a context of your kubeconfig")
@@ -75,28 +86,11 @@ async def _default_query(backend: BackendApi, clusters: Sequence[ClusterRef], se
     return ChangesQuery(own_clusters or tuple(context.cluster for context in current), names, seconds=seconds)
 
 
-def changes_query(place: str, clusters: Sequence[ClusterRef], seconds: float) -> ChangesQuery:
-    """The clusters and the namespace that an argument names."""
-    if place.startswith(CONTEXT):
-        return _context_query(place.removeprefix(CONTEXT), clusters, seconds)
-    environment, _, rest = place.rstrip("/").partition("/")
-    cluster, _, namespace = rest.partition("/")
-    matching = tuple(ref for ref in clusters if ref.environment == environment and cluster in ("", ref.cluster))
-    if not matching:
-        names = ", ".join(map(str, clusters)) or "none"
-        raise NotFound(f"there is no deployed cluster {place}", fix=f"the clusters are: {names}")
-    if "/" in namespace:
-        raise NotFound(f"there is no namespace {namespace}", fix="write ENVIRONMENT/CLUSTER/NAMESPACE")
-    return ChangesQuery(matching, (namespace,) if namespace else (), seconds=seconds)
+async def _named_query(backend: BackendApi, place: str, seconds: float) -> ChangesQuery:
+    from core.api.live.changes import ChangesQuery
 
-
-def _context_query(place: str, clusters: Sequence[ClusterRef], seconds: float) -> ChangesQuery:
-    """A context's name may contain slashes, as those of EKS do: the longest known name counts."""
-    name, _, namespace = place.rpartition("/")
-    for context, inside in ((place, ()), (name, (namespace,))):
-        if ClusterRef.of_context(context) in clusters:
-            return ChangesQuery((ClusterRef.of_context(context),), inside, seconds=seconds)
-    raise NotFound(f"there is no context {place} in the kubeconfig", fix="`kubectl config get-contexts` lists them")
+    clusters, namespace = await locate_namespace(backend, place)
+    return ChangesQuery(clusters, (namespace,) if namespace else (), seconds=seconds)
 
 
 def _record(change: Change) -> dict[str, Any]:

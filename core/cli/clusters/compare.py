@@ -12,8 +12,15 @@ import click
 from core.api.live.comparison import NamespaceRef, ObjectPair
 from core.api.live.search import Unread
 from core.api.objects import CONTEXT, ClusterRef
+from core.cli.arguments import (
+    CLUSTER,
+    Targets,
+    target_argument,
+)
+from core.cli.clusters.places import locate, require_namespace
 from core.cli.output import columns, say
 from core.cli.running import FAILED, json_option, print_json, run, stop
+from core.support.errors import NotFound
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
@@ -21,10 +28,12 @@ if TYPE_CHECKING:
 DIFFERENT = 6
 """The exit code if the namespaces differ; 1 says that they could not be compared."""
 
+_CLUSTERS = Targets((CLUSTER,), contexts=True, unfinished=True)
+
 
 @click.command()
-@click.argument("left", metavar="CLUSTER/NAMESPACE")
-@click.argument("right", metavar="CLUSTER/NAMESPACE")
+@target_argument("CLUSTER/NAMESPACE", _CLUSTERS, "left")
+@target_argument("CLUSTER/NAMESPACE", _CLUSTERS, "right")
 @json_option
 def compare(left: str, right: str, as_json: bool) -> None:
     """Compare two namespaces, for example `compare lab/alpha/shop @prod/shop`; exits with 6 if they differ.
@@ -34,7 +43,11 @@ def compare(left: str, right: str, as_json: bool) -> None:
     places = _place(left), _place(right)
 
     async def work(backend: BackendApi) -> tuple[list[ObjectPair], list[Unread]]:
-        updates = [progress async for progress in backend.comparison.namespaces(*places)]
+        try:
+            updates = [progress async for progress in backend.comparison.namespaces(*places)]
+        except NotFound:
+            await _name_the_mistake(backend, places)
+            raise
         pairs = [pair for progress in updates for pair in progress.pairs if not pair.equal]
         return sorted(pairs, key=_order), [unread for progress in updates for unread in progress.unread]
 
@@ -47,6 +60,14 @@ def compare(left: str, right: str, as_json: bool) -> None:
     if unread:
         stop(FAILED, *(f"failed: {failure.kind} in {failure.cluster}: {failure.reason}" for failure in unread))
     sys.exit(DIFFERENT if pairs else 0)
+
+
+async def _name_the_mistake(backend: BackendApi, places: Sequence[NamespaceRef]) -> None:
+    """Raises `NotFound` with what may have been meant."""
+    for place in places:
+        await locate(backend, str(place.cluster))
+    for place in places:
+        await require_namespace(backend, place.cluster, place.namespace)
 
 
 def _place(text: str) -> NamespaceRef:

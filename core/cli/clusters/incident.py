@@ -9,30 +9,40 @@ from typing import TYPE_CHECKING
 
 import click
 
-from core.api.live.incidents import Incident
 from core.api.objects import Target
-from core.cli.clusters.changes import changes_query
+from core.cli.arguments import (
+    CLUSTER,
+    Targets,
+    target_argument,
+)
+from core.cli.clusters.places import advising, locate_namespace
 from core.cli.output import say
-from core.cli.running import FAILED, run, stop
+from core.cli.running import FAILED, json_flag, print_json, print_result, run, stop
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
+    from core.api.live.incidents import Incident
 
 
 @click.command()
-@click.argument("place", metavar="@CONTEXT[/NAMESPACE]|ENVIRONMENT/CLUSTER[/NAMESPACE]")
+@target_argument("@CONTEXT[/NAMESPACE]|ENVIRONMENT/CLUSTER[/NAMESPACE]", Targets((CLUSTER,), contexts=True), "place")
 @click.argument("name", metavar="[KIND/NAME]", default="")
 @click.option("-o", "--output", type=click.Path(dir_okay=False, path_type=Path), help="The new file; `-`: print it.")
-def incident(place: str, name: str, output: Path | None) -> None:
+@json_flag
+def incident(place: str, name: str, output: Path | None, as_json: bool) -> None:
     """Save everything about an object or a namespace in one Markdown file, with the secrets in it hidden."""
 
     async def work(backend: BackendApi) -> tuple[Target, Incident]:
         target = await _target(backend, place, name)
-        return target, await backend.incidents.report(target)
+        async with advising(backend, target):
+            return target, await backend.incidents.report(target)
 
     target, report = run(work)
     if str(output) == "-":
-        say(report.text)
+        if as_json:
+            print_json({"text": report.text})
+        else:
+            say(report.text)
         say(report.caveat, err=True)
         return
     file = output or Path(f"incident-{target.name}-{datetime.now():%Y%m%d-%H%M%S}.md")
@@ -41,16 +51,16 @@ def incident(place: str, name: str, output: Path | None) -> None:
             opened.write(report.text)
     except OSError as error:
         stop(FAILED, f"failed: {file}: {error.strerror}")
-    say(f"saved in {file}")
+    print_result(f"saved in {file}", as_json=as_json, file=str(file))
     say(report.caveat, err=True)
 
 
 async def _target(backend: BackendApi, place: str, name: str) -> Target:
     """The object that is named, or the namespace."""
-    query = changes_query(place, await backend.live.clusters(), 0)
-    if len(query.clusters) > 1:
-        raise click.UsageError(f"{place} has several clusters: name one of {', '.join(map(str, query.clusters))}")
-    cluster, namespace = query.clusters[0], (*query.namespaces, "default")[0]
+    clusters, namespace = await locate_namespace(backend, place)
+    if len(clusters) > 1:
+        raise click.UsageError(f"{place} has several clusters: name one of {', '.join(map(str, clusters))}")
+    cluster, namespace = clusters[0], namespace or "default"
     kind, slash, object_name = name.partition("/")
     if name and not (slash and object_name):
         raise click.UsageError(f"{name!r}: expected KIND/NAME, for example deployment/web")

@@ -12,9 +12,14 @@ from typing import TYPE_CHECKING
 
 import click
 
+from core.cli.arguments import (
+    CLUSTER,
+    Targets,
+    target_argument,
+)
 from core.cli.output import print_data
 from core.cli.prompts import at_terminal
-from core.cli.running import REFUSED, run, split_target, stop
+from core.cli.running import REFUSED, json_option, print_json, run, split_target, stop
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
@@ -24,7 +29,7 @@ _PASS_THROUGH = {"ignore_unknown_options": True, "allow_interspersed_args": Fals
 
 
 @click.command("kubectl", context_settings=_PASS_THROUGH)
-@click.argument("target", metavar="ENVIRONMENT/CLUSTER")
+@target_argument("ENVIRONMENT/CLUSTER", Targets((CLUSTER,)))
 @click.argument("words", metavar="ARGUMENT...", nargs=-1, type=click.UNPROCESSED)
 def kubectl(target: str, words: tuple[str, ...]) -> None:
     """Run kubectl as the administrator of a cluster, also through a jump host.
@@ -35,7 +40,7 @@ def kubectl(target: str, words: tuple[str, ...]) -> None:
 
 
 @click.command("exec", context_settings=_PASS_THROUGH)
-@click.argument("target", metavar="ENVIRONMENT/CLUSTER")
+@target_argument("ENVIRONMENT/CLUSTER", Targets((CLUSTER,)))
 @click.argument("program")
 @click.argument("words", metavar="ARGUMENT...", nargs=-1, type=click.UNPROCESSED)
 def exec_(target: str, program: str, words: tuple[str, ...]) -> None:
@@ -82,8 +87,15 @@ async def _forward_signals(received: asyncio.Queue[signal.Signals], process: asy
 
 
 @click.command()
-@click.argument("target", metavar="ENVIRONMENT/CLUSTER")
-def kubeconfig(target: str) -> None:
+@target_argument("ENVIRONMENT/CLUSTER", Targets((CLUSTER,)))
+@json_option
+def kubeconfig(target: str, as_json: bool) -> None:
     """Print an administrator's kubeconfig of a cluster; it holds a private key."""
     environment, cluster = split_target(target)
-    print_data(run(lambda backend: backend.kubeconfigs.text(environment, cluster)))
+    text = run(lambda backend: backend.kubeconfigs.text(environment, cluster))
+    if as_json:
+        import yaml
+
+        print_json(yaml.safe_load(text))
+    else:
+        print_data(text)

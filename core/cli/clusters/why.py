@@ -2,31 +2,43 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
 import click
 
-from core.api.live.diagnosis import ActionLink, Diagnosis, Evidence, Finding
-from core.api.objects import CONTEXT, ClusterRef, Target
+from core.api.objects import Target
+from core.cli.arguments import (
+    CLUSTER,
+    Targets,
+    target_argument,
+)
+from core.cli.clusters.places import advising, locate
 from core.cli.output import say
 from core.cli.running import json_option, print_json, run
-from core.support.errors import NotFound, Refusal
+from core.support.errors import Refusal, UnknownName
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
+    from core.api.live.diagnosis import ActionLink, Diagnosis, Evidence, Finding
 
 _FORM = "write @CONTEXT/NAMESPACE/KIND/NAME or ENVIRONMENT/CLUSTER/NAMESPACE/KIND/NAME, without a namespace for a node"
 
 
 @click.command()
-@click.argument("place", metavar="@CONTEXT/NAMESPACE/KIND/NAME|ENVIRONMENT/CLUSTER/NAMESPACE/KIND/NAME")
+@target_argument(
+    "@CONTEXT/NAMESPACE/KIND/NAME|ENVIRONMENT/CLUSTER/NAMESPACE/KIND/NAME",
+    Targets((CLUSTER,), contexts=True, unfinished=True),
+    "place",
+)
 @json_option
 def why(place: str, as_json: bool) -> None:
     """Explain why an object of a cluster is not healthy, for example `why @prod/payments/pod/web-1`."""
 
     async def work(backend: BackendApi) -> Diagnosis:
-        return await backend.diagnosis.explain(await _target(backend, place))
+        target = await _target(backend, place)
+        async with advising(backend, target):
+            return await backend.diagnosis.explain(target)
 
     diagnosis = run(work)
     if as_json:
@@ -38,30 +50,21 @@ def why(place: str, as_json: bool) -> None:
 
 async def _target(backend: BackendApi, place: str) -> Target:
     """The object that this text names; the kind decides whether a namespace precedes it."""
-    if place.startswith(CONTEXT):
-        clusters = [context.cluster for context in await backend.contexts.list()]
-    else:
-        clusters = [ref for ref in await backend.live.clusters() if not ref.context]
-    ref, rest = _cluster(place, clusters)
+    (ref, *_), rest = await locate(backend, place)
     *before, kind_name, name = rest if len(rest) > 1 else ("", "")
     if not kind_name or not name:
         raise Refusal(f"{place} names no object", fix=_FORM)
-    kind = await backend.tables.kind(ref, kind_name)
+    try:
+        kind = await backend.tables.kind(ref, kind_name)
+    except UnknownName:
+        # In `shop/pod`, the kind is not misspelt: the name is missing.
+        if not before and any(name.lower() in served.names for served in await backend.tables.kinds(ref)):
+            raise Refusal(f"{place} names no object: a name must follow {name}", fix=_FORM) from None
+        raise
     if len(before) != int(kind.namespaced):
         needed = "needs a namespace" if kind.namespaced else "has no namespace"
         raise Refusal(f"{place}: a {kind.kind} {needed}", fix=_FORM)
     return Target(ref, kind, name, before[0] if before else "")
-
-
-def _cluster(place: str, clusters: Sequence[ClusterRef]) -> tuple[ClusterRef, list[str]]:
-    """The cluster, and the rest of the path; the name of a context may contain slashes, so the longest one counts."""
-    matching = [ref for ref in clusters if place.startswith(f"{ref}/")]
-    if not matching:
-        names = ", ".join(map(str, clusters)) or "none"
-        noun = "context" if place.startswith(CONTEXT) else "deployed cluster"
-        raise NotFound(f"{place} begins with no known {noun}", fix=f"the clusters are: {names}")
-    ref = max(matching, key=lambda ref: len(str(ref)))
-    return ref, place.removeprefix(f"{ref}/").split("/")
 
 
 def _lines(diagnosis: Diagnosis) -> Iterator[str]:

@@ -13,12 +13,20 @@ import click
 
 from core.api.home.losses import Consent
 from core.cli.consent import accept_loss_option
-from core.cli.environments.drafts import draft_record, print_draft_notes
+from core.cli.environments.drafts import draft_record, print_draft, print_draft_notes
 from core.cli.environments.plan_lines import NO_CHANGES, plan_json, plan_lines
 from core.cli.environments.take_over import deploy_asking, take_over_option
 from core.cli.output import print_json_line, printer, say
 from core.cli.prompts import ask, at_terminal
-from core.cli.running import FAILED, WRONG_DOCUMENT, WRONG_USAGE, json_option, print_json, run, run_foreground, stop
+from core.cli.running import (
+    FAILED,
+    WRONG_DOCUMENT,
+    WRONG_USAGE,
+    json_option,
+    run,
+    run_foreground,
+    stop,
+)
 from core.support.errors import Refusal
 
 if TYPE_CHECKING:
@@ -95,10 +103,7 @@ def apply(file: Path | None, named: tuple[Path, ...], as_json: bool) -> None:
     """Check the document FILE ("-" for standard input) and save it as the draft of its environment."""
     document = _read_document(file, named)
     message = run(document.save)
-    if as_json:
-        print_json(draft_record(document.environment, message))
-    else:
-        say(message)
+    print_draft(document.environment, message, as_json=as_json)
 
 
 @click.command()

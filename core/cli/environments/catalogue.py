@@ -2,18 +2,36 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
 import click
 
+from core.cli.arguments import (
+    CLUSTER,
+    HOST,
+    Completer,
+    completing,
+    environment_argument,
+)
 from core.cli.command_group import HelpGroup
+from core.cli.environments.drafts import print_draft
 from core.cli.output import columns, say
 from core.cli.running import json_option, print_json, run
+from core.support.spelling import name_advice
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
     from core.model.catalogue.entry import Entry, Parameter
+
+
+def _component_names(kind: str) -> Completer:
+    return completing(
+        lambda index, environment, _: (part.name for part in index.components(environment) if part.kind == kind)
+    )
+
+
+_entry_argument = click.argument("entry", shell_complete=completing(lambda index, *_: index.catalogue()))
 
 
 @click.group(cls=HelpGroup, invoke_without_command=True)
@@ -28,6 +46,7 @@ def catalogue(context: click.Context, category: str | None, tag: str | None, tex
         return
 
     async def work(backend: BackendApi) -> tuple[list[Entry], list[str]]:
+        _note_unknown(backend.catalogue.entries(), category, tag)
         return backend.catalogue.entries(category, tag, text), backend.catalogue.troubles()
 
     entries, troubles = run(work)
@@ -42,8 +61,16 @@ def catalogue(context: click.Context, category: str | None, tag: str | None, tex
         say(line)
 
 
+def _note_unknown(entries: Sequence[Entry], category: str | None, tag: str | None) -> None:
+    """A filter that matches nothing is no error, but it may be misspelt."""
+    categories, tags = {entry.category for entry in entries}, {name for entry in entries for name in entry.tags}
+    for noun, word, names in (("category", category, categories), ("tag", tag, tags)):
+        if word and word.lower() not in map(str.lower, names):
+            say(f"note: no entry has the {noun} {word} – {name_advice(word, sorted(names), 'there are')}", err=True)
+
+
 @catalogue.command()
-@click.argument("entry")
+@_entry_argument
 @json_option
 def show(entry: str, as_json: bool) -> None:
     """Show ENTRY and its parameters."""
@@ -60,16 +87,23 @@ def show(entry: str, as_json: bool) -> None:
 
 
 @catalogue.command()
-@click.argument("environment")
-@click.argument("entry")
-@click.option("--cluster", help="The cluster that gets a pod for it; the only one if left out.")
-@click.option("--host", help="The Docker host to add it to.")
+@environment_argument
+@_entry_argument
+@click.option(
+    "--cluster",
+    shell_complete=_component_names(CLUSTER),
+    help="The cluster that gets a pod for it; the only one if left out.",
+)
+@click.option("--host", shell_complete=_component_names(HOST), help="The Docker host to add it to.")
 @click.option("--name", help="Its name; by default the entry's id.")
 @click.option("--replicas", type=click.IntRange(0, 10000), default=1, show_default=True)
 @click.option(
     "--set", "assignments", multiple=True, metavar="NAME=VALUE", help="A parameter; a secret as file:PATH or env:NAME."
 )
-def add(environment: str, entry: str, assignments: tuple[str, ...], name: str | None, **where: Any) -> None:
+@json_option
+def add(
+    environment: str, entry: str, assignments: tuple[str, ...], name: str | None, as_json: bool, **where: Any
+) -> None:
     """Add ENTRY, and what it needs, to ENVIRONMENT's draft."""
 
     async def work(backend: BackendApi) -> str:
@@ -81,7 +115,7 @@ def add(environment: str, entry: str, assignments: tuple[str, ...], name: str | 
         request = AdditionRequest(definition, name or entry, parameters=parameters, **where)
         return await backend.catalogue.add(environment, request)
 
-    say(run(work))
+    print_draft(environment, run(work), as_json=as_json)
 
 
 def _pair(text: str) -> tuple[str, str]:

@@ -10,8 +10,8 @@ import click
 
 from core.api.home.printer import Printer
 from core.cli.environments.samples import DEMO
-from core.cli.output import PlainPrinter, columns, say
-from core.cli.running import WRONG_USAGE, run, run_foreground, stop
+from core.cli.output import JsonPrinter, PlainPrinter, columns, say
+from core.cli.running import WRONG_USAGE, json_option, run, run_foreground, stop
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
@@ -23,14 +23,17 @@ ENVIRONMENT = "demo"
 
 @click.command()
 @click.option("--headless", is_flag=True, help="Print plain lines instead of opening the console.")
+@json_option
 @click.pass_obj
-def demo(open_console: Callable[[str], None] | None, headless: bool) -> None:
+def demo(open_console: Callable[[str], None] | None, headless: bool, as_json: bool) -> None:
     """Deploy a sample cluster on simulated machines and watch it in the console.
 
     Nothing but files of yours and ports of this computer's loopback are used; `gondolier destroy demo` removes it.
     """
+    if as_json:
+        run_foreground(_deploy, JsonPrinter())
     if headless:
-        run_foreground(_deploy, PlainPrinter())
+        run_foreground(_deploy_and_list, PlainPrinter())
     if open_console is None:
         stop(WRONG_USAGE, "the console is not available here; use `gondolier demo --headless`")
     if not (sys.stdin.isatty() and sys.stdout.isatty()):
@@ -40,9 +43,13 @@ def demo(open_console: Callable[[str], None] | None, headless: bool) -> None:
 
 
 async def _deploy(backend: BackendApi, printer: Printer) -> Outcome:
-    """Deploy here, and print the application's addresses."""
     await _apply(backend)
-    outcome = await backend.foreground.deploy(ENVIRONMENT, printer)
+    return await backend.foreground.deploy(ENVIRONMENT, printer)
+
+
+async def _deploy_and_list(backend: BackendApi, printer: Printer) -> Outcome:
+    """Deploy here, and print the application's addresses."""
+    outcome = await _deploy(backend, printer)
     if outcome.good:
         endpoints = await backend.environments.endpoints(ENVIRONMENT)
         rows = [[endpoint.application, f"{endpoint.address}:{endpoint.port}", endpoint.scope] for endpoint in endpoints]

@@ -9,18 +9,24 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from core.api.home.runs import RunRecord
 from core.api.status import DeploymentStatus, ReportLine, strip_name
+from core.cli.arguments import (
+    completing,
+    environment_argument,
+)
 from core.cli.output import columns, print_data, say
 from core.cli.running import json_option, print_json, run
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
+    from core.api.home.runs import RunRecord
+
+_complete_number = completing(lambda index, environment, _: index.deployments(environment))
 
 
 @click.command()
-@click.argument("environment")
-@click.argument("number", type=int, required=False)
+@environment_argument
+@click.argument("number", type=int, required=False, shell_complete=_complete_number)
 @json_option
 def history(environment: str, number: int | None, as_json: bool) -> None:
     """List the deployments of ENVIRONMENT, or show the document and report of deployment NUMBER."""

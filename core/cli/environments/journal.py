@@ -11,16 +11,22 @@ import click
 
 from core.api.objects import CONTEXT
 from core.api.operations import JournalEntry, JournalQuery
+from core.cli.arguments import (
+    Choice,
+    complete_environment,
+    environment_argument,
+)
 from core.cli.output import columns, say
-from core.cli.running import json_option, print_json, run
+from core.cli.running import json_option, print_json, print_result, run
 from core.support.errors import NotFound
+from core.support.spelling import did_you_mean
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
 
 
 @click.command()
-@click.argument("environment", required=False, default="")
+@click.argument("environment", required=False, default="", shell_complete=complete_environment)
 @click.option("--text", default="", help="Only entries with this text in them.")
 @click.option("--failed", is_flag=True, help="Only what failed.")
 @click.option(
@@ -51,9 +57,10 @@ def journal(environment: str, text: str, failed: bool, most: int, as_json: bool)
 
 
 @click.command("read-only")
-@click.argument("environment")
-@click.argument("switch", type=click.Choice(["on", "off"]))
-def read_only(environment: str, switch: str) -> None:
+@environment_argument
+@click.argument("switch", type=Choice(["on", "off"]))
+@json_option
+def read_only(environment: str, switch: str, as_json: bool) -> None:
     """Make ENVIRONMENT read-only in the console and on the command line, or writable again."""
 
     async def work(backend: BackendApi) -> None:
@@ -62,15 +69,17 @@ def read_only(environment: str, switch: str) -> None:
         await backend.guards.set_read_only(environment, switch == "on")
 
     run(work)
-    say(f"environment {environment} is {'read-only' if switch == 'on' else 'writable'}")
+    message = f"environment {environment} is {'read-only' if switch == 'on' else 'writable'}"
+    print_result(message, as_json=as_json, environment=environment, read_only=switch == "on")
 
 
 async def _require_place(backend: BackendApi, name: str) -> None:
     """Fail unless there is an environment or a context of this name."""
     if not name.startswith(CONTEXT):
         await backend.environments.get(name)
-    elif not any(name == f"{CONTEXT}{context.name}" for context in await backend.contexts.list()):
-        raise NotFound(f"there is no context {name} in the kubeconfig", fix="`kubectl config get-contexts` lists them")
+    elif name not in (names := [f"{CONTEXT}{context.name}" for context in await backend.contexts.list()]):
+        what = "; ".join([f"there is no context {name} in the kubeconfig", *backend.contexts.errors()])
+        raise NotFound(what, fix=did_you_mean(name, names, "`kubectl config get-contexts` lists them"))
 
 
 def _row(entry: JournalEntry) -> list[str]:

@@ -11,6 +11,16 @@ from core.actions import COMPONENT_ACTIONS
 from core.api.home.losses import Consent
 from core.api.home.plans import Plan
 from core.api.home.printer import Printer
+from core.cli.arguments import (
+    CLUSTER,
+    HOST,
+    POD,
+    Choice,
+    Targets,
+    complete_machine,
+    environment_argument,
+    target_argument,
+)
 from core.cli.consent import accept_loss_option, need_consent_option
 from core.cli.environments.drafts import print_draft_notes
 from core.cli.environments.plan_lines import NO_CHANGES, plan_json, plan_lines
@@ -20,6 +30,7 @@ from core.cli.prompts import at_terminal
 from core.cli.running import (
     json_option,
     print_json,
+    print_result,
     require_name,
     run,
     run_foreground,
@@ -31,11 +42,17 @@ if TYPE_CHECKING:
     from core.api.home.foreground import Outcome
 
 
+def _complete_further(context: click.Context, parameter: click.Parameter, word: str) -> list[str]:
+    return complete_machine(context, parameter, word) if context.params.get("only") else []
+
+
 def _only_option(command: Callable[..., Any]) -> Callable[..., Any]:
     """An option has a fixed number of values, so the nodes after the first one arrive as arguments."""
     text = "Upgrade the control plane and these nodes; the others follow with a later deployment."
-    further = click.argument("further", nargs=-1, metavar="")
-    return click.option("--only", metavar="NODE...", multiple=True, help=text)(further(command))
+    further = click.argument("further", nargs=-1, metavar="", shell_complete=_complete_further)
+    return click.option("--only", metavar="NODE...", multiple=True, shell_complete=complete_machine, help=text)(
+        further(command)
+    )
 
 
 def _chosen_nodes(only: Sequence[str], further: Sequence[str]) -> list[str]:
@@ -48,7 +65,7 @@ def _chosen_nodes(only: Sequence[str], further: Sequence[str]) -> list[str]:
 
 
 @click.command()
-@click.argument("environment")
+@environment_argument
 @_only_option
 @take_over_option
 @json_option
@@ -74,7 +91,7 @@ def _print_plan(plan: Plan, *, as_json: bool) -> None:
 
 
 @click.command()
-@click.argument("environment")
+@environment_argument
 @_only_option
 @take_over_option
 @accept_loss_option
@@ -101,8 +118,8 @@ def deploy(
 
 
 @click.command()
-@click.argument("target", metavar="ENVIRONMENT/COMPONENT[/PART]")
-@click.argument("name", metavar="ACTION", type=click.Choice(COMPONENT_ACTIONS))
+@target_argument("ENVIRONMENT/COMPONENT[/PART]", Targets((CLUSTER, POD, HOST), parts=True))
+@click.argument("name", metavar="ACTION", type=Choice(COMPONENT_ACTIONS))
 @click.option("--plan", "only_plan", is_flag=True, help="Show the steps and the losses; change nothing.")
 @accept_loss_option
 @need_consent_option
@@ -123,8 +140,8 @@ def action(
 
 
 @click.command()
-@click.argument("environment")
-@click.option("--yes", is_flag=True, help="Do not ask for the name.")
+@environment_argument
+@click.option("-y", "--yes", is_flag=True, help="Do not ask for the name.")
 @json_option
 def destroy(environment: str, yes: bool, as_json: bool) -> None:
     """Remove ENVIRONMENT with all its machines."""
@@ -140,10 +157,11 @@ def _require_name(environment: str, action: str) -> None:
 
 
 @click.command()
-@click.argument("environment")
-@click.option("--yes", is_flag=True, help="Do not ask for the name on a terminal.")
-def abandon(environment: str, yes: bool) -> None:
+@environment_argument
+@click.option("-y", "--yes", is_flag=True, help="Do not ask for the name on a terminal.")
+@json_option
+def abandon(environment: str, yes: bool, as_json: bool) -> None:
     """Forget ENVIRONMENT: move its record and keys to the trash, and leave its machines running."""
     if at_terminal() and not yes:
         _require_name(environment, "abandon")
-    say(run(lambda backend: backend.runs.abandon(environment)))
+    print_result(run(lambda backend: backend.runs.abandon(environment)), as_json=as_json, environment=environment)

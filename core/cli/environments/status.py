@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
-from contextlib import aclosing
 from dataclasses import asdict
 from typing import TYPE_CHECKING
 
 import click
 
+from core.cli.arguments import (
+    HOST,
+    Targets,
+    environment_argument,
+    target_argument,
+)
 from core.cli.environments.status_lines import status_lines, usage_lines
-from core.cli.output import columns, print_data, say
+from core.cli.output import columns, say
 from core.cli.running import (
     json_option,
     print_json,
@@ -18,24 +23,11 @@ from core.cli.running import (
 )
 
 if TYPE_CHECKING:
-    from core.api.backend import BackendApi
+    pass
 
 
 @click.command()
-@json_option
-def environments(as_json: bool) -> None:
-    """List the environments."""
-    statuses = run(lambda backend: backend.environments.list())
-    if as_json:
-        print_json([asdict(entry) for entry in statuses])
-        return
-    rows = [["environment", "status", "provider"], *([e.environment, e.status, e.provider] for e in statuses)]
-    for line in columns(rows):
-        say(line)
-
-
-@click.command()
-@click.argument("environment", required=True)
+@environment_argument
 @json_option
 def status(environment: str, as_json: bool) -> None:
     """Show the current status of ENVIRONMENT."""
@@ -48,7 +40,7 @@ def status(environment: str, as_json: bool) -> None:
 
 
 @click.command()
-@click.argument("environment")
+@environment_argument
 @json_option
 def endpoints(environment: str, as_json: bool) -> None:
     """List the addresses of ENVIRONMENT's applications."""
@@ -62,22 +54,7 @@ def endpoints(environment: str, as_json: bool) -> None:
 
 
 @click.command()
-@click.argument("target", metavar="ENVIRONMENT/COMPONENT[/APPLICATION]")
-@click.option("-f", "--follow", is_flag=True, help="Follow new lines until Ctrl-C.")
-def logs(target: str, follow: bool) -> None:
-    """Print the log lines of a pod's replicas or of a Docker host's containers, oldest first."""
-    environment, place = split_target(target)
-
-    async def work(backend: BackendApi) -> None:
-        async with aclosing(backend.applications.logs(environment, place, follow)) as lines:
-            async for line in lines:
-                print_data(f"{line}\n")
-
-    run(work)
-
-
-@click.command()
-@click.argument("target", metavar="ENVIRONMENT/HOST[/APPLICATION]")
+@target_argument("ENVIRONMENT/HOST[/APPLICATION]", Targets((HOST,), parts=True))
 @json_option
 def stats(target: str, as_json: bool) -> None:
     """Show the resource usage of a Docker host's containers."""

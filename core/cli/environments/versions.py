@@ -10,7 +10,7 @@ import click
 
 from core.cli.command_group import HelpGroup
 from core.cli.output import columns, say
-from core.cli.running import json_option, print_json, run
+from core.cli.running import json_option, print_json, print_result, run
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
@@ -40,9 +40,10 @@ def versions(context: click.Context, as_json: bool) -> None:
 
 
 @versions.command()
-@click.argument("source", metavar="FILE|URL")
+@click.argument("source", metavar="FILE|URL", type=click.Path(readable=False))
 @click.option("--sha256", "digest", default="", help="The table's SHA-256, as its publisher states it.")
-def update(source: str, digest: str) -> None:
+@json_option
+def update(source: str, digest: str, as_json: bool) -> None:
     """Use the versions of a newer table, the file versions.yaml of a later release.
 
     Without --sha256, only shows what the table would bring.
@@ -51,10 +52,11 @@ def update(source: str, digest: str) -> None:
     async def work(backend: BackendApi) -> None:
         content, newer = await backend.versions.read(source)
         for version in newer:
-            say(f"Kubernetes {version.minor}: {version.component} {version.before} → {version.after}")
+            say(f"Kubernetes {version.minor}: {version.component} {version.before} → {version.after}", err=as_json)
         if newer:
             await backend.versions.accept(content, digest)
-        say("clusters get these versions with their next deployment" if newer else "nothing newer in this table")
+        message = "clusters get these versions with their next deployment" if newer else "nothing newer in this table"
+        print_result(message, as_json=as_json, newer=[asdict(version) for version in newer])
 
     run(work)
 

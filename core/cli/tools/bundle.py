@@ -7,11 +7,17 @@ from pathlib import Path
 import click
 
 from core.api.home.artifacts import BundleOptions
-from core.cli.output import print_progress, say
-from core.cli.running import run
+from core.cli.arguments import (
+    Choice,
+    environment_argument,
+)
+from core.cli.output import print_progress
+from core.cli.running import json_option, print_result, run
 
 
 def _image_names(_context: click.Context, _option: click.Parameter, names: tuple[str, ...]) -> tuple[str, ...]:
+    if not names:
+        return ()
     from pydantic import TypeAdapter, ValidationError
 
     from core.model.schema.image_reference import ImageReference
@@ -25,11 +31,11 @@ def _image_names(_context: click.Context, _option: click.Parameter, names: tuple
 
 
 @click.command()
-@click.argument("environment")
+@environment_argument
 @click.argument("file", type=click.Path(dir_okay=False, path_type=Path))
 @click.option(
     "--arch",
-    type=click.Choice(["amd64", "arm64"]),
+    type=Choice(["amd64", "arm64"]),
     default="amd64",
     show_default=True,
     help="The architecture of the machines.",
@@ -38,10 +44,14 @@ def _image_names(_context: click.Context, _option: click.Parameter, names: tuple
     "--image", "extra_images", multiple=True, callback=_image_names, help="An additional image for all nodes."
 )
 @click.option("--without-packages", is_flag=True, help="The machines get packages from their own apt sources.")
-def bundle(environment: str, file: Path, arch: str, extra_images: tuple[str, ...], without_packages: bool) -> None:
+@json_option
+def bundle(
+    environment: str, file: Path, *, arch: str, extra_images: tuple[str, ...], without_packages: bool, as_json: bool
+) -> None:
     """Write everything that a deployment of ENVIRONMENT downloads to a new FILE, for a closed network.
 
     To deploy from it, add `bundle: FILE` to the document.
     """
     options = BundleOptions(arch, extra_images, not without_packages)
-    say(run(lambda backend: backend.artifacts.bundle(environment, file, options, print_progress)))
+    message = run(lambda backend: backend.artifacts.bundle(environment, file, options, print_progress))
+    print_result(message, as_json=as_json, environment=environment, file=str(file))

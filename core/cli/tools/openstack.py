@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-import asyncio
 import shutil
 import subprocess
+import sys
 from collections.abc import Sequence
 from dataclasses import asdict
 from pathlib import Path
@@ -13,9 +13,12 @@ from typing import TYPE_CHECKING
 import click
 
 from core.api.home.distributions import BUILDER, DISTRIBUTIONS
+from core.cli.arguments import (
+    Choice,
+)
 from core.cli.output import columns, confirm, prompt, say
 from core.cli.prompts import at_terminal
-from core.cli.running import REFUSED, json_option, print_json, run, stop
+from core.cli.running import REFUSED, json_option, print_json, print_result, run, stop
 from core.model.schema.versions import VERSIONS
 
 if TYPE_CHECKING:
@@ -29,7 +32,7 @@ if TYPE_CHECKING:
 @click.option("--remove", is_flag=True, help="Remove what this home left; what others left, only where --id names it.")
 @click.option("--id", "ids", multiple=True, help="Only the environment with this id.")
 @click.option("--volumes", is_flag=True, help="With --remove and --id: also delete the volumes of claims.")
-@click.option("--yes", is_flag=True, help="Do not ask.")
+@click.option("-y", "--yes", is_flag=True, help="Do not ask.")
 @json_option
 def orphans_(
     clouds: Sequence[str],
@@ -108,26 +111,29 @@ def _lines(orphans: Sequence[Orphan]) -> list[str]:
 @click.command()
 @click.argument("directory", type=click.Path(file_okay=False, path_type=Path))
 @click.option(
-    "--version", "minors", multiple=True, type=click.Choice(VERSIONS), help="Kubernetes minor versions; by default all."
+    "--version", "minors", multiple=True, type=Choice(VERSIONS), help="Kubernetes minor versions; by default all."
 )
-@click.option("--arch", default="x86_64", type=click.Choice(["x86_64", "aarch64"]), show_default=True)
-@click.option("--system", default="debian-12", type=click.Choice(list(DISTRIBUTIONS)), show_default=True)
+@click.option("--arch", default="x86_64", type=Choice(["x86_64", "aarch64"]), show_default=True)
+@click.option("--system", default="debian-12", type=Choice(list(DISTRIBUTIONS)), show_default=True)
 @click.option("--build", is_flag=True, help=f"Build the image now; needs {BUILDER} of diskimage-builder.")
-def image(directory: Path, minors: Sequence[str], *, arch: str, system: str, build: bool) -> None:
+@json_option
+def image(directory: Path, minors: Sequence[str], *, arch: str, system: str, build: bool, as_json: bool) -> None:
     """Write to DIRECTORY the files from which diskimage-builder builds a cloud image that includes Kubernetes."""
     if build and shutil.which(BUILDER) is None:
         stop(REFUSED, f"refused: {BUILDER} is not installed – pip install diskimage-builder, or leave out --build")
     image_build = run(lambda backend: backend.artifacts.image(directory, minors or VERSIONS, arch, system))
-    say(f"{directory}: {len(image_build.artifacts)} artifacts baked, {', '.join(image_build.artifacts)}")
-    if not build:
-        say(f"build the image with: {image_build.command}")
-        return
-    exit_code = asyncio.run(_build(directory))
-    if exit_code:
-        stop(exit_code, f"failed: {BUILDER} ended with {exit_code}")
-    say(f"{directory / f'gondolier-{system}.qcow2'} is ready: openstack image create --file …")
+    say(f"{directory}: {len(image_build.artifacts)} artifacts baked, {', '.join(image_build.artifacts)}", err=as_json)
+    file = directory / f"gondolier-{system}.qcow2"
+    if build:
+        _build(directory, as_json=as_json)
+    message = (
+        f"{file} is ready: openstack image create --file …" if build else f"build the image with: {image_build.command}"
+    )
+    fields = {"directory": str(directory), "artifacts": list(image_build.artifacts), "command": image_build.command}
+    print_result(message, as_json=as_json, **fields, file=str(file) if build else None)
 
 
-async def _build(directory: Path) -> int:
-    completed = await asyncio.to_thread(subprocess.run, ["sh", str(directory / "build.sh")], check=False)
-    return completed.returncode
+def _build(directory: Path, *, as_json: bool) -> None:
+    completed = subprocess.run(["sh", str(directory / "build.sh")], stdout=sys.stderr if as_json else None, check=False)
+    if completed.returncode:
+        stop(completed.returncode, f"failed: {BUILDER} ended with {completed.returncode}")

@@ -7,24 +7,42 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Sequence
 from dataclasses import asdict
 from typing import TYPE_CHECKING, Any, TypeVar
 
 import click
-import msgspec
 
-from core.api.local.files import home_directory, prepare
+from core.cli.arguments import (
+    CLUSTER,
+    Choice,
+    Targets,
+    complete_environment,
+    completing,
+    target_argument,
+)
 from core.cli.command_group import HelpGroup
 from core.cli.output import columns, say
-from core.cli.running import FAILED, NOT_FOUND, REFUSED, json_option, print_json, run, stop
-from core.simulator.client import Client
+from core.cli.running import (
+    NOT_FOUND,
+    REFUSED,
+    json_option,
+    print_json,
+    print_result,
+    reporting_errors,
+    run,
+    stop,
+)
+from core.opening import open_index
 from core.simulator.faults import KINDS, FaultKind, Value
-from core.simulator.messages import MachineStatus, SimulatorStatus
-from core.support.errors import Refusal, Trouble
+from core.support.errors import NotFound, Trouble
+from core.support.spelling import did_you_mean, name_advice
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
+    from core.api.home.index import IndexApi
+    from core.simulator.client import Client
+    from core.simulator.messages import SimulatorStatus
 
 Result = TypeVar("Result")
 
@@ -38,6 +56,9 @@ def simulator() -> None:
 
 
 def _client() -> Client:
+    from core.api.local.files import home_directory, prepare
+    from core.simulator.client import Client
+
     home = home_directory()
     prepare(home)
     return Client(home)
@@ -47,19 +68,20 @@ def _run(work: Awaitable[Result]) -> Result:
     async def inside() -> Result:
         return await work
 
-    try:
+    with reporting_errors():
         return asyncio.run(inside())
-    except Refusal as error:
-        stop(REFUSED, f"refused: {error}")
-    except (Trouble, OSError, TimeoutError) as error:
-        stop(FAILED, f"failed: {error}")
 
 
 @simulator.command()
 @json_option
 def status(as_json: bool) -> None:
     """Show whether the simulator runs, and its machines; does not start it."""
-    state = _run(_client().status())
+    _print_status(_run(_client().status()), as_json=as_json)
+
+
+def _print_status(state: SimulatorStatus | None, *, as_json: bool) -> None:
+    import msgspec
+
     if as_json:
         print_json({"running": state is not None, **(msgspec.to_builtins(state) if state else {})})
         return
@@ -84,10 +106,10 @@ def _status_lines(state: SimulatorStatus) -> list[str]:
 @simulator.command()
 @click.option("--idle", type=click.FloatRange(min=0), help="Seconds unused after which it stops, 0: never.")
 @click.option("--pace", type=click.FloatRange(min=0.1), help="The factor by which everything is slower; it is saved.")
-def start(idle: float | None, pace: float | None) -> None:
+@json_option
+def start(idle: float | None, pace: float | None, as_json: bool) -> None:
     """Start the simulator; a running one takes these settings."""
-    for line in _status_lines(_run(_start(idle, pace))):
-        say(line)
+    _print_status(_run(_start(idle, pace)), as_json=as_json)
 
 
 async def _start(idle: float | None, pace: float | None) -> SimulatorStatus:
@@ -98,12 +120,13 @@ async def _start(idle: float | None, pace: float | None) -> SimulatorStatus:
 
 @simulator.command(name="stop")
 @click.option("--force", is_flag=True, help="Also while a run works in it, which then fails or waits in vain.")
-def stop_(force: bool) -> None:
+@json_option
+def stop_(force: bool, as_json: bool) -> None:
     """Stop the simulator; its state is kept, and it starts again when needed."""
     if busy := "" if force else run(_describe_active_run):
         stop(REFUSED, f"refused: {busy} – wait for it or cancel it; --force stops the simulator all the same")
     stopped = _run(_client().stop())
-    say("simulator stopped" if stopped else "the simulator was not running")
+    print_result("simulator stopped" if stopped else "the simulator was not running", as_json=as_json, stopped=stopped)
 
 
 async def _describe_active_run(backend: BackendApi) -> str:
@@ -160,15 +183,28 @@ def _fault_row(fault: dict[str, Any]) -> list[str]:
     return [str(fault["id"]), fault["kind"], target, parameters, " ".join(part for part in (times, seconds) if part)]
 
 
+def _machine_targets(index: IndexApi, _environment: str, word: str) -> Sequence[str]:
+    environment, slash, _ = word.partition("/")
+    return [f"{environment}/{name}" for name in index.machines(environment)] if slash else index.environments()
+
+
 @simulator.command()
-@click.argument("kind", type=click.Choice(list(KINDS)), metavar="KIND")
-@click.argument("target", metavar="ENVIRONMENT[/MACHINE]")
+@click.argument("kind", type=Choice(list(KINDS)), metavar="KIND")
+@click.argument("target", metavar="ENVIRONMENT[/MACHINE]", shell_complete=completing(_machine_targets))
 @click.argument("parameters", metavar="[NAME=VALUE]...", nargs=-1)
 @click.option("--pod", default="", help="The name prefix of the affected pods.")
 @click.option("--count", type=click.IntRange(min=1), help="How many times it occurs.")
 @click.option("--for", "duration", type=click.FloatRange(min=0, min_open=True), help="Seconds until the fault ends.")
+@json_option
 def inject(
-    kind: str, target: str, parameters: tuple[str, ...], *, pod: str, count: int | None, duration: float | None
+    kind: str,
+    target: str,
+    parameters: tuple[str, ...],
+    *,
+    pod: str,
+    count: int | None,
+    duration: float | None,
+    as_json: bool,
 ) -> None:
     """Inject a fault, for example `inject slow-machine demo/kube-2 factor=10 --for 60`.
 
@@ -177,10 +213,20 @@ def inject(
     environment, machine = _parse_target(target)
     values = {name: _value(KINDS[kind], name, text) for name, text in map(_pair, parameters)}
     limits = {"count": count, "duration": duration}
-    number, exists = _run(_inject(environment, machine, kind=kind, parameters=values, pod=pod, **limits))
-    say(f"fault {number}: {KINDS[kind].sentence}")
+    number, machines = _run(_inject(environment, machine, kind=kind, parameters=values, pod=pod, **limits))
+    exists = any(machine in ("", name) for name in machines)
+    lines = [f"fault {number}: {KINDS[kind].sentence}"]
     if not exists:
-        say(f"{target} does not exist yet: the fault takes effect when it does")
+        question = did_you_mean(machine, machines) if machines else did_you_mean(environment, _environments())
+        lines.append(
+            " – ".join(filter(None, (f"{target} does not exist yet: the fault takes effect when it does", question)))
+        )
+    print_result("\n".join(lines), as_json=as_json, id=number, exists=exists)
+
+
+def _environments() -> Sequence[str]:
+    with reporting_errors(), open_index() as index:
+        return index.environments()
 
 
 def _parse_target(target: str) -> tuple[str, str]:
@@ -190,13 +236,15 @@ def _parse_target(target: str) -> tuple[str, str]:
     return environment, machine
 
 
-async def _inject(environment: str, machine: str, **options: Any) -> tuple[int, bool]:
-    """The number of the new fault, and whether its target exists."""
+async def _inject(environment: str, machine: str, **options: Any) -> tuple[int, list[str]]:
+    """The number of the new fault, and the machines of its environment."""
+    from core.simulator.messages import MachineStatus
+
     client = _client()
     # Asked before: a machine that vanishes is not there afterwards.
     machines = await client.request("machines", list[MachineStatus], environment=environment)
     fault = await client.request("inject", dict[str, Any], environment=environment, machine=machine, **options)
-    return fault["id"], any(machine in ("", status.name) for status in machines)
+    return fault["id"], [status.name for status in machines]
 
 
 def _pair(text: str) -> tuple[str, str]:
@@ -218,33 +266,53 @@ def _value(kind: FaultKind, name: str, text: str) -> Value:
 
 @simulator.command()
 @click.argument("number", type=int, required=False)
-@click.option("--environment", help="Clear the faults of this environment.")
+@click.option("--environment", shell_complete=complete_environment, help="Clear the faults of this environment.")
 @click.option("--all", "everything", is_flag=True, help="Clear all faults.")
-def clear(number: int | None, environment: str | None, everything: bool) -> None:
+@json_option
+def clear(number: int | None, environment: str | None, everything: bool, as_json: bool) -> None:
     """Clear the fault NUMBER, those of an environment, or all."""
     if [number is not None, environment is not None, everything].count(True) != 1:
         raise click.UsageError("name a fault's NUMBER, or --environment, or --all")
     cleared = _run(_client().request("clear", int, number=number, environment=environment))
     if number is not None and not cleared:
         stop(NOT_FOUND, f"fault {number} does not exist; `gondolier simulator faults` lists the active ones")
-    say("1 fault cleared" if cleared == 1 else f"{cleared} faults cleared")
+    print_result("1 fault cleared" if cleared == 1 else f"{cleared} faults cleared", as_json=as_json, cleared=cleared)
 
 
 @simulator.command()
-@click.argument("target", metavar="ENVIRONMENT/CLUSTER")
+@target_argument("ENVIRONMENT/CLUSTER", Targets((CLUSTER,)))
 @click.option("--nodes", type=click.IntRange(1, 999), default=200, show_default=True, help="Nodes without machines.")
 @click.option("--pods", type=click.IntRange(1, 20000), default=5000, show_default=True, help="Pods on these nodes.")
 @click.option("--updates", type=click.FloatRange(0), default=500, show_default=True, help="Changes of pods a second.")
 @click.option("--stop", "ends", is_flag=True, help="Remove the load.")
-def load(target: str, nodes: int, pods: int, *, updates: float, ends: bool) -> None:
+@json_option
+def load(target: str, nodes: int, pods: int, *, updates: float, ends: bool, as_json: bool) -> None:
     """Put load on a cluster: nodes, pods and changes that exist only in its Kubernetes API.
 
     It ends with the simulator's process; what it made is taken away with --stop.
     """
     environment, _, cluster = target.partition("/")
-    about = {"environment": environment, "cluster": cluster}
     if ends:
-        say(f"{_run(_client().request('unload', int, **about))} nodes removed, with their pods")
+        removed = _run(_ask_cluster("unload", environment, cluster))
+        print_result(f"{removed} nodes removed, with their pods", as_json=as_json, nodes=removed)
         return
-    created = _run(_client().request("load", int, nodes=nodes, pods=pods, rate=updates, **about))
-    say(f"{created} pods on {nodes} nodes, {updates:g} changes a second")
+    created = _run(_ask_cluster("load", environment, cluster, nodes=nodes, pods=pods, rate=updates))
+    message = f"{created} pods on {nodes} nodes, {updates:g} changes a second"
+    print_result(message, as_json=as_json, nodes=nodes, pods=created, updates=updates)
+
+
+async def _ask_cluster(request: str, environment: str, cluster: str, **options: Any) -> int:
+    try:
+        return await _client().request(request, int, environment=environment, cluster=cluster, **options)
+    except Trouble:
+        # Only now, because the simulator also runs clusters that the home has abandoned.
+        _require_cluster(f"{environment}/{cluster}")
+        raise
+
+
+def _require_cluster(target: str) -> None:
+    with open_index() as index:
+        components = ((name, part) for name in index.environments() for part in index.components(name))
+        clusters = [f"{name}/{part.name}" for name, part in components if part.kind == CLUSTER]
+    if target not in clusters:
+        raise NotFound(f"there is no cluster {target}", fix=name_advice(target, clusters, "the clusters"))

@@ -9,6 +9,7 @@ from core.cluster.etcd.snapshots import take_snapshot
 from core.engine.step import Report
 from core.environment.context import EnvironmentContext
 from core.support.errors import NotFound
+from core.support.spelling import name_advice
 
 
 async def take_snapshots(context: EnvironmentContext, cluster: str, report: Report) -> list[Path]:
@@ -21,5 +22,6 @@ async def take_snapshots(context: EnvironmentContext, cluster: str, report: Repo
 def named_cluster(context: EnvironmentContext, name: str) -> ClusterContext:
     """The cluster with this name. Raises `NotFound` if there is none."""
     if name not in context.clusters:
-        raise NotFound(f"there is no cluster {name} in environment {context.name}")
+        fix = name_advice(name, context.clusters, "its clusters")
+        raise NotFound(f"there is no cluster {name} in environment {context.name}", fix=fix)
     return context.clusters[name]

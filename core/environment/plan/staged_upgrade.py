@@ -12,7 +12,8 @@ from core.environment.restricted_deployment import stored_choice
 from core.model.checks.daemons import daemon_contradictions
 from core.model.schema.machine_names import machines
 from core.model.schema.versions import minor_of
-from core.support.errors import Refusal
+from core.support.errors import Refusal, UnknownName
+from core.support.spelling import name_advice
 
 _OF_EVERY_NODE = ("kubelet", "kube_proxy", "feature_gates")
 """The sections of `daemons` that are not only for control planes."""
@@ -28,8 +29,8 @@ async def choose_nodes(context: EnvironmentContext, names: Collection[str]) -> N
         return
     known = [machine.name for cluster in context.environment.clusters() for machine in machines(cluster)]
     if unknown := [name for name in names if name not in known]:
-        fix = f"its nodes: {', '.join(known)}" if known else "it has no cluster to upgrade"
-        raise Refusal(f"there is no node {', '.join(unknown)}", where=context.name, fix=fix)
+        fix = name_advice(unknown[0], known, "its nodes") if known else "it has no cluster to upgrade"
+        raise UnknownName(f"there is no node {', '.join(unknown)}", where=context.name, fix=fix)
     context.only = frozenset(names)
     await context.observe()
     for cluster in context.clusters.values():

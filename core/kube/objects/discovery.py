@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterable, Sequence
-from difflib import get_close_matches
 
 import msgspec
 
@@ -12,7 +11,8 @@ from core.api.objects import Kind
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.tables.kinds import known_kind
-from core.support.errors import Refusal, Trouble
+from core.support.errors import Trouble, UnknownName
+from core.support.spelling import did_you_mean
 
 
 class _Resource(msgspec.Struct, frozen=True, rename="camel"):
@@ -69,7 +69,7 @@ class Kinds:
         """Find a kind by its resource, kind or short name, optionally followed by a dot and the group.
 
         Raises:
-            Refusal: the cluster does not serve this kind.
+            UnknownName: the cluster does not serve this kind.
         """
         if (built_in := known_kind(name)) is not None:
             return built_in
@@ -78,7 +78,9 @@ class Kinds:
                 self._cached = None
             if (kind := match_kind(name, await self.all())) is not None:
                 return kind
-        raise Refusal(f"the cluster has no kind {name}", where=self._cluster.name, fix=_hint(name, await self.all()))
+        raise UnknownName(
+            f"the cluster has no kind {name}", where=self._cluster.name, fix=_hint(name, await self.all())
+        )
 
 
 def match_kind(name: str, kinds: Iterable[Kind]) -> Kind | None:
@@ -90,8 +92,8 @@ def match_kind(name: str, kinds: Iterable[Kind]) -> Kind | None:
 
 def _hint(name: str, kinds: Iterable[Kind]) -> str:
     """A suggestion for an unknown kind."""
-    similar = get_close_matches(name.lower(), [alias for kind in kinds for alias in kind.names], n=1)
-    return f"did you mean `{similar[0]}`?" if similar else "`kubectl api-resources` lists the available kinds"
+    aliases = (alias for kind in kinds for alias in kind.names)
+    return did_you_mean(name, aliases, "`kubectl api-resources` lists the available kinds")
 
 
 async def discover(cluster: Cluster, *, complete: bool = False) -> tuple[Kind, ...]:

@@ -6,19 +6,20 @@ from typing import Any
 
 from core.model.catalogue.entry import Entry
 from core.model.parsing.yaml_scalars import document_scalar
-from core.support.errors import Refusal
+from core.support.errors import UnknownName
+from core.support.spelling import name_advice
 
 
 def parse_parameter(entry: Entry, name: str, text: str) -> Any:
     """The value of a parameter from the text that the user typed.
 
     Raises:
-        Refusal: the entry has no such parameter.
+        UnknownName: the entry has no such parameter.
     """
     parameter = entry.parameters.get(name)
     if parameter is None:
-        names = ", ".join(entry.parameters) or "it has none"
-        raise Refusal(f"{entry.id} has no parameter {name}", fix=f"its parameters: {names}")
+        fix = name_advice(name, entry.parameters, "its parameters")
+        raise UnknownName(f"{entry.id} has no parameter {name}", fix=fix)
     match parameter.kind:
         case "number" | "flag":
             scalar = document_scalar(text, ())

@@ -7,6 +7,7 @@ from contextlib import aclosing
 
 import pytest
 
+from core.cli.environments.logs import log_line
 from core.environment.docker_hosts.steps import docker_context
 from core.support.errors import NotFound, Refusal
 from tests.simulator.applications.conftest import Applications
@@ -24,10 +25,10 @@ async def run_of(lab: Applications, name: str) -> tuple[str, str]:
 
 async def test_logs_of_one_or_all_applications_can_be_read(lab: Applications) -> None:
     async with aclosing(lab.backend.applications.logs("lab", "box", follow=False)) as lines:
-        log_lines = [line async for line in lines]
+        log_lines = [log_line(line) async for line in lines]
     assert {line.split()[0] for line in log_lines} == {"one", "two"}
     async with aclosing(lab.backend.applications.logs("lab", "box/two", follow=False)) as lines:
-        assert {line.split()[0] async for line in lines} == {"two"}
+        assert {log_line(line).split()[0] async for line in lines} == {"two"}
 
 
 async def test_resource_usage_can_be_read(lab: Applications) -> None:
@@ -52,9 +53,9 @@ async def test_a_restart_keeps_the_container_and_is_noted_in_followed_logs(lab: 
         await anext(lines)
         assert (await lab.act("box/one", "restart-containers")).good
         async for line in lines:
-            if line == "── one: restarted ──":
+            if log_line(line) == "── one: restarted ──":
                 break
-        assert (await anext(lines)).startswith("one  ")
+        assert log_line(await anext(lines)).startswith("one  ")
     after = {name: await run_of(lab, name) for name in ("one", "two")}
     assert (after["one"][0], after["two"]) == (before["one"][0], before["two"])
     assert after["one"][1] != before["one"][1]

@@ -15,6 +15,7 @@ from pathlib import Path
 
 import pytest
 
+from core.cli.environments.logs import log_line
 from core.simulator.lock import is_held
 from core.store.store import Store
 from core.support.errors import Refusal
@@ -76,7 +77,7 @@ async def test_a_published_port_can_be_opened(demo: Lab) -> None:
 async def test_the_logs_of_every_replica_can_be_read(demo: Lab) -> None:
     replicas = {f"{instance.name}/site" for instance in (await demo.component("web")).instances}
     async with aclosing(demo.backend.applications.logs("demo", "web", follow=False)) as lines:
-        assert {line.split()[0] async for line in lines} == replicas
+        assert {log_line(line).split()[0] async for line in lines} == replicas
 
 
 @pytest.mark.skipif(not programs(), reason=NOT_FOUND)

@@ -11,7 +11,7 @@ import pytest
 from core.cli.output import PlainPrinter, TerminalPrinter, columns, print_data, say
 from core.cli.running import print_json, stop
 
-ROOT = Path(__file__).parents[2]
+ROOT = Path(__file__).parents[3]
 HOSTILE = "a\x1b]0;TITLE\x07b\x9b2J\u202ec"
 CLEANED = "ab 2J c"
 PRINTING = (

@@ -1,0 +1,24 @@
+"""Suggests the name that a user may have meant."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+DOCUMENT_SUFFIXES = (".yaml", ".yml", ".json")
+"""A word that ends like this is a file, where a name was expected."""
+
+
+def did_you_mean(word: str, names: Iterable[str], otherwise: str = "") -> str:
+    """A question with the most similar of the other names, whatever their case; `otherwise` if none is similar."""
+    from difflib import get_close_matches
+
+    by_lower_case = {name.lower(): name for name in names if name != word}
+    similar = get_close_matches(word.lower(), by_lower_case, n=1)
+    return f"did you mean `{by_lower_case[similar[0]]}`?" if similar else otherwise
+
+
+def name_advice(word: str, names: Iterable[str], heading: str) -> str:
+    """The advice for an unknown name: the first names under a heading such as "its clusters", and a similar one."""
+    known = list(names)
+    listed = ", ".join([*known[:10], f"and {len(known) - 10} more"] if len(known) > 12 else known)
+    return " – ".join(filter(None, (f"{heading}: {listed or 'none'}", did_you_mean(word, known))))
