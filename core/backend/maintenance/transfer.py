@@ -50,7 +50,8 @@ class Transfer:
         """Write "ENVIRONMENT[/COMPONENT]" with its keys and new snapshots to a new file; returns a sentence."""
         environment, _, component = target.rstrip("/").partition("/")
         declared = self._records.deployed(environment)
-        if component and component not in (names := [part.name for part in (*declared.clusters(), *declared.hosts())]):
+        names = [cluster.name for cluster in declared.clusters()] + [host.name for host in declared.hosts()]
+        if component and component not in names:
             fix = name_advice(component, names, "its clusters and Docker hosts")
             raise NotFound(f"there is no cluster or Docker host {component} in environment {environment}", fix=fix)
         require_new_file(file)

@@ -208,7 +208,7 @@ def test_every_command_prints_nothing_but_json(home: Home, monkeypatch: pytest.M
 
 
 def _replace_downloads_and_clouds(monkeypatch: pytest.MonkeyPatch) -> None:
-    answers = (
+    answers: tuple[tuple[type, str, object], ...] = (
         (ArtifactFiles, "bundle", "written"),
         (ArtifactFiles, "image", ImageBuild(Path("built"), ("kubelet",), "sh built/build.sh")),
         (Orphans, "find", []),
