@@ -17,12 +17,15 @@ from textual.screen import Screen
 from textual.theme import BUILTIN_THEMES, Theme
 
 from themes import DIRECTORY
+from tui.main.bindings import MAIN_IDS
 from tui.main.main_screen import MainScreen
 from tui.state.feeds import Connect
+from tui.state.keymaps import K9S_KEYS, KEYMAPS, base_keys, k9s_hint
 from tui.state.shared import SharedState, describe_error
 from tui.state.start_options import StartOptions
 from tui.terminal.driver import BlockingDriver
 from tui.terminal.ordered_keys import OrderedKeysApp
+from tui.textual_internals import bindings_in, is_bound
 from tui.themes.colourless import Colourless
 from tui.themes.preferences import config_file, read_preferences, themes_directory
 from tui.themes.theming import DEFAULT_THEME, ThemeError, chosen_theme, load_theme, load_themes
@@ -60,6 +63,7 @@ class GondolierApp(OrderedKeysApp, inherit_bindings=False):
     COMMANDS: ClassVar[set[type[Provider] | Callable[[], type[Provider]]]] = {_actions_provider}
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+p", "command_palette", "Palette", id="app.palette", priority=True),
+        Binding("colon", "command", "Command", id="app.command", priority=True),
         Binding("question_mark", "help", "Help", id="app.help"),
         Binding("ctrl+q", "leave", "Quit", id="app.quit", priority=True, show=False),
     ]
@@ -84,7 +88,7 @@ class GondolierApp(OrderedKeysApp, inherit_bindings=False):
         self.shared.aliases = self._preferences.aliases
         self.shared.workspaces = self._preferences.workspaces
         self.shared.views = self._preferences.views
-        self.shared.keys = self._preferences.keys
+        self._choose_keys()
         self.main = MainScreen(self.shared, connect, first, start_options)
         self.main.contexts.after_first_view = first_view
         self._first_paint = first_paint
@@ -93,6 +97,14 @@ class GondolierApp(OrderedKeysApp, inherit_bindings=False):
         self._colourless = [Colourless()]
         self._controls = ControlFilter()
         self._choose_theme(chosen_theme(environ, self._preferences.theme))
+
+    def _choose_keys(self) -> None:
+        """Combine the keymap with the user's own keys, which take precedence."""
+        preferences, shared = self._preferences, self.shared
+        shared.keymap = preferences.keymap if preferences.keymap in KEYMAPS else "default"
+        own_keys = [*preferences.keys.values(), *(command.key for command in preferences.commands)]
+        self._base_keys = base_keys(shared.keymap, own_keys)
+        shared.keys = {**self._base_keys, **preferences.keys}
 
     def get_driver_class(self) -> type[Driver]:
         default_driver = super().get_driver_class()
@@ -114,8 +126,12 @@ class GondolierApp(OrderedKeysApp, inherit_bindings=False):
         self._load_other_themes()
         self._reload_themes()
         self.set_interval(_THEME_SECONDS, self._reload_themes)
+        if self.shared.keys:
+            # The main screen applies its own: Textual would unbind all actions that share a key with a changed one.
+            self.set_keymap({name: keys for name, keys in self.shared.keys.items() if name not in MAIN_IDS})
+        if self._preferences.keymap not in KEYMAPS:
+            self._show_errors([f"unknown keymap {self._preferences.keymap!r} – choose one of {', '.join(KEYMAPS)}"])
         if self._preferences.keys:
-            self.set_keymap(self._preferences.keys)
             start_worker(self.main, self._check_keys, "keys")
         if self._preferences.commands:
             start_worker(self.main, self._bind_commands, "commands")
@@ -155,9 +171,9 @@ class GondolierApp(OrderedKeysApp, inherit_bindings=False):
         """Report invalid keys, in the background because this imports every module of the console."""
         import asyncio
 
-        from tui.keymap import bindings, find_keymap_errors
+        from tui.keymap import bindings, find_keymap_errors, with_keys
 
-        all_bindings = await asyncio.to_thread(bindings)
+        all_bindings = with_keys(await asyncio.to_thread(bindings), self._base_keys)
         self._show_errors(find_keymap_errors(self._preferences.keys, all_bindings))
 
     async def _check_paths(self) -> None:
@@ -170,12 +186,13 @@ class GondolierApp(OrderedKeysApp, inherit_bindings=False):
         """Bind the user's own commands to keys that are free, in the background because this imports every module."""
         import asyncio
 
-        from tui.keymap import bindings, find_taken_keys
+        from tui.keymap import bindings, find_taken_keys, with_keys
+        from tui.objects.object_lines import ObjectLines
         from tui.objects.objects_tab import ObjectsTab
-        from tui.widgets.table_lines import TableLines
 
-        commands, all_bindings = self._preferences.commands, await asyncio.to_thread(bindings)
-        active = (type(self), MainScreen, ObjectsTab, TableLines)
+        commands = self._preferences.commands
+        all_bindings = with_keys(await asyncio.to_thread(bindings), self.shared.keys)
+        active = (type(self), MainScreen, ObjectsTab, ObjectLines)
         conflicts = find_taken_keys({command.key: command.title for command in commands}, all_bindings, active)
         for command in commands:
             if command.key not in conflicts:
@@ -208,6 +225,20 @@ class GondolierApp(OrderedKeysApp, inherit_bindings=False):
         self.copy_to_clipboard(url)
         self.screen.post_message(Notice(f"no graphical browser found; copied: {url}", "unknown"))
 
+    def explain_key(self, key: str) -> None:
+        if self.shared.keymap == "k9s" or key not in K9S_KEYS or is_bound(self.screen, key):
+            return
+        offered = {f"action.{offer.action.id}" for offer in self.main.actions.offers}
+        here = [each for each in bindings_in(self.screen) if each.id in offered or not each.action.startswith("act(")]
+        if hint := k9s_hint(key, here):
+            self.screen.post_message(Notice(hint, "unknown"))
+
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        return self.main.prompt.is_available if action == "command" else True
+
+    async def action_command(self) -> None:
+        await self.main.prompt.ask()
+
     def action_help(self) -> None:
         """Show the keys of the focused widget and, on the main screen, the actions for the selection."""
         from tui.main.help_screen import HelpScreen, sections_of
@@ -215,7 +246,7 @@ class GondolierApp(OrderedKeysApp, inherit_bindings=False):
         offered, selected = (
             (self.main.actions.offers, self.main.selection_title) if self.screen is self.main else ([], "")
         )
-        self.push_screen(HelpScreen(self.shared, offered, selected, sections_of(self.screen)))
+        self.push_screen(HelpScreen(self.shared, offered, selected, sections_of(self.screen, self.shared.keys)))
 
     async def action_leave(self) -> None:
         self.main.action_leave()

@@ -4,8 +4,26 @@ from __future__ import annotations
 
 from textual.binding import Binding
 
+NO_KEY = "none"
+"""Stands for the keys of a binding that is to have none."""
+
 _SEPARATORS = {",": "comma", " ": "space"}
 """The characters that a binding cannot contain, because they separate its keys."""
+
+
+def keyless(action: str, description: str, *, id: str) -> Binding:
+    """A binding that only a keymap or the user gives a key; each has its own placeholder, or Textual merges them."""
+    return Binding(f"{NO_KEY}-{id}", action, description, id=id)
+
+
+def is_key(name: str) -> bool:
+    """Whether this is the name of a key, not a placeholder."""
+    return name.partition("-")[0] != NO_KEY
+
+
+def split_keys(keys: str) -> list[str]:
+    """Split keys and convert them to Textual's names: `;` is "semicolon"."""
+    return [key_name(key.strip()) for key in keys.split(",")]
 
 
 def key_name(key: str) -> str:

@@ -5,14 +5,15 @@ from __future__ import annotations
 import importlib
 import pkgutil
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
+from textual.app import App
 from textual.binding import Binding
 from textual.dom import DOMNode
 from textual.keys import Keys
 
 import tui
-from tui.key_names import key_name
+from tui.key_names import NO_KEY, is_key, key_name, split_keys
 from tui.textual_internals import inherits_bindings
 
 _MODIFIERS = {"ctrl", "alt", "shift", "super", "hyper", "meta"}
@@ -33,6 +34,7 @@ class KeyBinding:
     title: str
     keys: tuple[str, ...]
     owner: type[DOMNode]
+    priority: bool = False
 
 
 def classes_with_bindings() -> list[type[DOMNode]]:
@@ -53,12 +55,17 @@ def bindings() -> list[KeyBinding]:
     return [binding for owner in classes_with_bindings() for binding in _bindings_of(owner)]
 
 
+def with_keys(all_bindings: Iterable[KeyBinding], keymap: Mapping[str, str]) -> list[KeyBinding]:
+    """The bindings with the keys that a keymap gives them."""
+    return [replace(binding, keys=_keys(binding, keymap)) for binding in all_bindings]
+
+
 def find_keymap_errors(keymap: Mapping[str, str], all_bindings: Iterable[KeyBinding]) -> list[str]:
     """Find unknown IDs, invalid keys, and keys with two meanings that are active at the same time."""
     bound = {binding.id: binding for binding in all_bindings}
     errors = [f'keys: unknown id "{name}"' for name in keymap if name not in bound]
     for name, keys in keymap.items():
-        invalid_keys = [key for key in map(str.strip, keys.split(",")) if not _is_key(key)]
+        invalid_keys = [key for key in map(str.strip, keys.split(",")) if not _is_valid(key) and key != NO_KEY]
         errors += [f'keys: {name}: "{key}" is not a valid key: {_SYNTAX}' for key in invalid_keys]
     for name, keys in keymap.items():
         if name in bound:
@@ -79,7 +86,7 @@ def find_taken_keys(
     titles_by_key: Mapping[str, str], all_bindings: Iterable[KeyBinding], active: Iterable[type[DOMNode]]
 ) -> dict[str, str]:
     """An error for each of these keys that is invalid, or means something else in one of these classes."""
-    errors = {key: f'commands: "{key}" is not a valid key: {_SYNTAX}' for key in titles_by_key if not _is_key(key)}
+    errors = {key: f'commands: "{key}" is not a valid key: {_SYNTAX}' for key in titles_by_key if not _is_valid(key)}
     owners = {owner for widget in active for owner in widget.__mro__}
     for binding in all_bindings:
         for key in set(titles_by_key) & set(binding.keys) if binding.owner in owners else ():
@@ -90,7 +97,7 @@ def find_taken_keys(
 def _bindings_of(owner: type[DOMNode]) -> Iterator[KeyBinding]:
     for binding in owner.BINDINGS:
         if isinstance(binding, Binding) and binding.id:
-            yield KeyBinding(binding.id, binding.description, tuple(_split(binding.key)), owner)
+            yield KeyBinding(binding.id, binding.description, tuple(_split(binding.key)), owner, binding.priority)
 
 
 def _keys(binding: KeyBinding, keymap: Mapping[str, str]) -> tuple[str, ...]:
@@ -98,13 +105,14 @@ def _keys(binding: KeyBinding, keymap: Mapping[str, str]) -> tuple[str, ...]:
 
 
 def _split(keys: str) -> list[str]:
-    """Split keys and convert them to Textual's names: `;` is "semicolon"."""
-    return [key_name(key.strip()) for key in keys.split(",")]
+    return [key for key in split_keys(keys) if is_key(key)]
 
 
-def _is_key(key: str) -> bool:
+def _is_valid(key: str) -> bool:
     """Whether Textual ever reports this key. Names are in lower case; shift and a letter is the capital letter."""
     *modifiers, name = key.split("+")
+    if key == Keys.ControlAt:
+        return True
     if len(key) == 1 or not modifiers:
         return len(key) == 1 or name in _KEY_NAMES
     return set(modifiers) <= _MODIFIERS and (
@@ -114,6 +122,8 @@ def _is_key(key: str) -> bool:
 
 def _are_active_together(binding: KeyBinding, other: KeyBinding) -> bool:
     """Whether both bindings are active at the same time: one class has them, or one inherits from the other."""
+    if any(each.priority and issubclass(each.owner, App) for each in (binding, other)):
+        return True
     return binding.owner in _inherited_classes(other.owner) or other.owner in _inherited_classes(binding.owner)
 
 

@@ -11,7 +11,8 @@ from io import TextIOWrapper
 from typing import Any
 
 from textual._xterm_parser import XTermParser
-from textual.binding import BindingsMap
+from textual.app import App
+from textual.binding import Binding, BindingsMap
 from textual.dom import DOMNode
 from textual.drivers.linux_driver import LinuxDriver
 from textual.message import Message
@@ -30,6 +31,12 @@ def bindings_of(node: DOMNode) -> BindingsMap:
 def is_bound(screen: Screen[Any], key: str) -> bool:
     """Whether the key has a binding here; `Screen.active_bindings` omits those that `check_action` hides."""
     return any(key in bindings.key_to_bindings for _, bindings in screen._modal_binding_chain)
+
+
+def bindings_in(screen: Screen[Any]) -> list[Binding]:
+    """The bindings of the focused widget and its parents, also those that `check_action` hides."""
+    maps = (bindings.key_to_bindings for _, bindings in screen._modal_binding_chain)
+    return [binding for by_key in maps for same_key in by_key.values() for binding in same_key]
 
 
 def inherits_bindings(cls: type) -> bool:
@@ -52,6 +59,12 @@ def render_screen(screen: Screen[Any]) -> list[Strip]:
 
 
 # Input and drivers
+
+
+def write_to_terminal(app: App[Any], sequence: str) -> None:
+    """Send an escape sequence for which Textual has no method."""
+    if app._driver is not None:
+        app._driver.write(sequence)
 
 
 class InputParser(XTermParser):

@@ -147,7 +147,7 @@ class Action:
         if self.danger == "none" or not read_only:
             return None
         noun = "context" if read_only[0].startswith(CONTEXT) else "environment"
-        return f"{noun} {read_only[0]} is read-only: switch that off first, with ctrl+r in the console"
+        return f"{noun} {read_only[0]} is read-only: switch that off first, with :read-only in the console"
 
     def _refuse_multiple(self, selection: Selection) -> str | None:
         if self.bulk or len(selection.objects) < 2:

@@ -5,18 +5,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from textual.binding import Binding
 from textual.keys import format_key
 
 from core.actions import Action
+from tui.key_names import is_key
 from tui.keymap import classes_with_bindings
-from tui.state.console_actions import KEYED_ACTIONS, SUBJECT_NAMES
+from tui.state.console_actions import KEYED_ACTIONS, SUBJECT_NAMES, keys_of
+from tui.state.keymaps import K9S
 
 BEGIN = "<!-- python -m tests.manual.key_table -->"
 END = "<!-- end of keys -->"
 
+_K9S = """## The keymap `k9s`
+
+With [`keymap = "k9s"`](../guides/console.md#coming-from-k9s), these replace the keys above."""
 _HEAD = ("Where", "Keys")
 _AREAS: dict[str, str] = {
     "ActingScreen": "main screen",
@@ -28,13 +33,16 @@ _AREAS: dict[str, str] = {
     "LineList": "tree, text",
     "LineView": "pane, plan, help",
     "TableLines": "table",
+    "ObjectLines": "table",
     "LogLines": "log",
     "LogPane": "log",
     "TextScreen": "text",
     "ObjectsTab": "table",
+    "NamespaceKeys": "table",
     "LogScreen": "log",
     "ChangesScreen": "changes",
     "FindScreen": "search results",
+    "AliasesScreen": "aliases",
     "NamespacesScreen": "compared namespaces",
     "DifferenceScreen": "difference",
     "DiagnosisScreen": "why",
@@ -74,8 +82,22 @@ Row = tuple[str, str, str]
 
 def key_table() -> str:
     """The table in Markdown, a line a place: first the lines that actions are offered on, then the console's parts."""
+    keys = _table((*(_of_action(action) for action in KEYED_ACTIONS), *_of_bindings()))
+    return f"{keys}\n\n{_K9S}\n\n{_table(_of_keymap())}"
+
+
+def _of_keymap() -> Iterator[Row]:
+    for action in KEYED_ACTIONS:
+        if keys := K9S.get(f"action.{action.id}"):
+            yield _of_action(action)[0], _keys(keys), action.title
+    for place, binding in _bindings():
+        if keys := K9S.get(binding.id or ""):
+            yield place, _keys(keys) or "no key:", binding.description
+
+
+def _table(entries: Iterable[Row]) -> str:
     places: dict[str, list[str]] = {}
-    for place, keys, text in (*(_of_action(action) for action in KEYED_ACTIONS), *_of_bindings()):
+    for place, keys, text in entries:
         places.setdefault(place, []).append(f"{keys} {text}")
     rows = [(place, " · ".join(entries)) for place, entries in places.items()]
     return "\n".join(f"| {' | '.join(cells)} |" for cells in (_HEAD, ("---", "---"), *rows))
@@ -84,7 +106,7 @@ def key_table() -> str:
 def _of_action(action: Action) -> Row:
     places = " or ".join(words for subject, words in SUBJECT_NAMES.items() if subject in action.subjects)
     mark = " (destroys)" if action.danger == "destroys" else ""
-    return places, _keys(action.key or ""), f"{action.title}{mark}"
+    return places, _keys(",".join(keys_of(action, {}))), f"{action.title}{mark}"
 
 
 def _of_bindings() -> list[Row]:
@@ -94,7 +116,7 @@ def _of_bindings() -> list[Row]:
         ValueError: a class binds keys and `_AREAS` does not say what its place is called.
     """
     keys: dict[tuple[str, str], list[str]] = {}
-    for place, binding in _bindings():
+    for place, binding in (pair for pair in _bindings() if is_key(pair[1].key)):
         keys.setdefault((place, binding.description), []).append(_keys(binding.key))
     places: dict[tuple[str, str], list[str]] = {}
     for (place, text), names in keys.items():
@@ -112,7 +134,7 @@ def _bindings() -> Iterator[tuple[str, Binding]]:
 
 def _keys(names: str) -> str:
     """Keys as the console shows them."""
-    return " ".join(f"`{format_key(name)}`" for name in names.split(","))
+    return " ".join(f"`{format_key(name)}`" for name in names.split(",") if is_key(name))
 
 
 if __name__ == "__main__":

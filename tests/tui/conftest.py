@@ -95,4 +95,5 @@ def kubeconfig(fake: FakeBackend) -> FakeBackend:
     fake.live.kind_list = [listing.shape.kind for listing in fake.live.listings.values()]
     fake.contexts.found = [ContextStatus("test", TEST), ContextStatus("prod", PROD, current=True)]
     fake.contexts.known = {"@prod": DETAILS}
+    fake.live.namespace_list = list(DETAILS.namespaces)
     return fake

@@ -81,7 +81,9 @@ class Driven:
 
     @property
     def tree(self) -> str:
-        return text_of(self.main.environments)
+        """The text of the tree; only its names while it is hidden and has no width."""
+        tree = self.main.environments
+        return "\n".join(line.name for line in tree._tree) if self.main.panes.hides_tree else text_of(tree)
 
     @property
     def content(self) -> str:

@@ -193,7 +193,7 @@ def test_an_invalid_key_is_reported_with_the_valid_syntax(all_bindings: list[Key
 
 
 def test_default_keys_are_valid_and_may_be_written_as_characters(all_bindings: list[KeyBinding]) -> None:
-    same = {binding.id: ",".join(binding.keys) for binding in all_bindings}
+    same = {binding.id: ",".join(binding.keys) or "none" for binding in all_bindings}
     assert [trouble for trouble in find_keymap_errors(same, all_bindings) if "is not a valid key" in trouble] == []
     assert "colon is Journal" in find_keymap_errors({"app.journal": ":"}, all_bindings)[0]
     assert find_keymap_errors({"app.journal": "§, ctrl+f5"}, all_bindings) == []

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING
 
 from core.api.objects import Target
@@ -14,6 +15,7 @@ from tui.actions.container import choose_container
 from tui.actions.environments import ENVIRONMENT_ACTIONS
 from tui.actions.guardrails import confirm_removals
 from tui.actions.managers import caution_text
+from tui.actions.object_text import show_text
 from tui.actions.operate import operate
 from tui.actions.show import VIEW_ACTIONS
 from tui.actions.why import why
@@ -30,8 +32,8 @@ if TYPE_CHECKING:
     from tui.actions.main_view import MainView
 
 
-async def perform(screen: MainView, chosen: Offer) -> None:
-    """Run an action, after a confirmation if it changes something.
+async def perform(screen: MainView, chosen: Offer, presets: Mapping[str, str] | None = None) -> None:
+    """Run an action, after a confirmation if it changes something; `presets` fill in an operation's arguments.
 
     Raises:
         Trouble: the core refused the action or failed.
@@ -48,6 +50,8 @@ async def perform(screen: MainView, chosen: Offer) -> None:
         await ENVIRONMENT_ACTIONS[name](screen, offer)
     elif name in VIEW_ACTIONS:
         await VIEW_ACTIONS[name](screen, offer)
+    elif name in ("describe", "yaml"):
+        show_text(screen, offer, perform)
     elif name == "why":
         await why(screen, offer, perform)
     elif name == "edit":
@@ -55,7 +59,7 @@ async def perform(screen: MainView, chosen: Offer) -> None:
     elif name == "forward":
         await _forward(screen, offer)
     elif offer.is_live:
-        await operate(screen, offer)
+        await operate(screen, offer, presets)
     elif name == "pause" or await screen.app.push_screen_wait(ConfirmScreen(screen.shared, question(offer))):
         # A pause needs no question: the same key ends it.
         await _run(screen, offer)
@@ -127,7 +131,8 @@ async def _edit(screen: MainView, offer: Offer) -> None:
     base, caution = await asyncio.gather(live.yaml(target), caution_text(screen, offer))
     unchanged, notes = base, [f"{target} of {target.cluster}: close the file unchanged to cancel", *caution]
     text = base
-    while (text := await edit_text(screen.app, text, f"{target.name}.yaml", notes)) not in (unchanged, ""):
+    edit = partial(edit_text, screen.app, variable="KUBE_EDITOR")
+    while (text := await edit(text, f"{target.name}.yaml", notes)) not in (unchanged, ""):
         try:
             answer = await _replace(screen, offer, base, text)
         except Exception as error:

@@ -34,18 +34,6 @@ _REFRESH_INTERVAL = 2.0
 """Seconds between two updates of the state of a gateway or etcd."""
 
 
-async def describe(screen: MainView, offer: Offer) -> None:
-    """Describe the object with its events, like `kubectl describe`."""
-    target = offer.selection.objects[0]
-    screen.app.push_screen(TextScreen(screen.shared, f"{target}", lambda: _live(screen).describe(target), "describe"))
-
-
-async def yaml(screen: MainView, offer: Offer) -> None:
-    """Show the object's YAML from the API."""
-    target = offer.selection.objects[0]
-    screen.app.push_screen(TextScreen(screen.shared, f"{target}, YAML", lambda: _live(screen).yaml(target), "yaml"))
-
-
 async def logs(screen: MainView, offer: Offer) -> None:
     """Show the logs of these pods or workloads; for a line of the tree, show them in the pane."""
     if not screen.chosen:
@@ -183,8 +171,6 @@ def _live(screen: MainView) -> LiveApi:
 
 
 VIEW_ACTIONS: Mapping[str, ViewAction] = {
-    "describe": describe,
-    "yaml": yaml,
     "instance-logs": logs,
     "previous-logs": previous_logs,
     "service-logs": service_logs,

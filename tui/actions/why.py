@@ -2,34 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Sequence
+from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any
-
-from textual.app import App
+from typing import TYPE_CHECKING
 
 from core.actions import Selection, action
 from core.api.live.diagnosis import ActionLink
 from core.api.objects import Rights, Target
-from core.api.status import EnvironmentStatus
+from tui.actions.page_view import PageView, Perform
 from tui.objects.diagnosis_screen import DiagnosisScreen, PageActions
 from tui.state.console_actions import Offer
 from tui.state.live_targets import unhealthy_target, workload_of
-from tui.state.pane_tabs import Tab
-from tui.state.shared import SharedState, describe_error
-from tui.state.tree import TreeLine
+from tui.state.shared import describe_error
 from tui.widgets.background_work import start_worker
 from tui.widgets.messages import Notice
 
 if TYPE_CHECKING:
     from tui.actions.main_view import MainView
-    from tui.objects.object_view import ObjectView
-    from tui.state.operations import Operations
-
-
-Perform = Callable[["MainView", Offer], Awaitable[None]]
-"""Runs any action, such as a remedy that the user chooses on the page."""
 
 
 async def why(screen: MainView, offer: Offer, perform: Perform) -> None:
@@ -89,67 +79,6 @@ class _RemedyRunner:
     async def _run(self, page: DiagnosisScreen, link: ActionLink) -> None:
         offer = Offer(action(link.action), self._selection(link), None)
         try:
-            await self._perform(_PageView(self._main.shared, self._main, page, link.target), offer)
+            await self._perform(PageView(self._main.shared, self._main, page, link.target), offer)
         except Exception as error:
             page.show_notice(f"{offer.action.title}: {describe_error(error)}")
-
-
-@dataclass(slots=True)
-class _PageView:
-    """The main screen for actions that are run from the page, which shows their notices."""
-
-    shared: SharedState
-    main: MainView
-    page: DiagnosisScreen
-    target: Target
-
-    @property
-    def app(self) -> App[Any]:
-        return self.main.app
-
-    @property
-    def line(self) -> TreeLine | None:
-        return self.main.line
-
-    @property
-    def chosen(self) -> Sequence[Target] | None:
-        return (self.target,)
-
-    @property
-    def view(self) -> ObjectView | None:
-        return self.main.view
-
-    @property
-    def operations(self) -> Operations:
-        return self.main.operations
-
-    def status_of(self, environment: str) -> EnvironmentStatus | None:
-        return self.main.status_of(environment)
-
-    def show_notice(self, message: Notice) -> None:
-        self.page.show_notice(message.text, message.state)
-
-    def select_environment(self, environment: str) -> None:
-        self.main.select_environment(environment)
-
-    def action_retry(self) -> None:
-        self.main.action_retry()
-
-    def show_operations(self) -> None:
-        self.main.show_operations()
-
-    async def open_objects(self, view: ObjectView) -> None:
-        self._close_pages()
-        await self.main.open_objects(view)
-
-    def _close_pages(self) -> None:
-        """Close the pages, because what is opened is shown behind them."""
-        while isinstance(self.app.screen, DiagnosisScreen):
-            self.app.pop_screen()
-
-    async def show_run(self, environment: str) -> None:
-        self._close_pages()
-        await self.main.show_run(environment)
-
-    async def show_tab(self, tab: Tab) -> None:
-        await self.main.show_tab(tab)

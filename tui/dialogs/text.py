@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Awaitable, Callable, Coroutine, Iterable
 from functools import partial
-from typing import ClassVar
+from typing import Any, ClassVar
 
 from textual.binding import Binding, BindingType
 from textual.widget import Widget
 
 from core.support.cleaning import without_escapes
 from tui.dialogs.page import Page
+from tui.state.key_hints import hint_line
 from tui.state.shared import SharedState, describe_error
 from tui.terminal.saving import save
-from tui.widgets.background_work import repeat, start_worker
+from tui.widgets.background_work import repeat, start_opening, start_worker
 from tui.widgets.highlighting import KEYS, Syntax, lines_with_matches, reader_heading
 from tui.widgets.line_list import LineList
 from tui.widgets.prompt_line import Prompt, show_prompt
@@ -36,14 +37,24 @@ class TextScreen(Page[None], inherit_bindings=False):
         Binding("N", "match(-1)", "Previous match", id="text.before"),
         Binding("w", "wrap", "Wrap or truncate long lines", id="text.wrap"),
         Binding("r", "read", "Reload", id="text.read"),
+        Binding("e", "edit", "Edit the object", id="text.edit"),
         Binding("c", "copy", "Copy everything", id="text.copy"),
         Binding("S,ctrl+s", "save", "Save to a file", id="text.save"),
     ]
 
     def __init__(
-        self, shared: SharedState, title: str, read: Read, syntax: Syntax = "plain", *, interval: float | None = None
+        self,
+        shared: SharedState,
+        title: str,
+        read: Read,
+        syntax: Syntax = "plain",
+        *,
+        interval: float | None = None,
+        edit: Callable[[TextScreen], Coroutine[Any, Any, None]] | None = None,
     ) -> None:
+        """`edit` edits the object that the text is about."""
         super().__init__(shared)
+        self._edit = edit
         self._interval = interval
         self.heading = title
         self._read = read
@@ -73,6 +84,16 @@ class TextScreen(Page[None], inherit_bindings=False):
     def text(self) -> str:
         """The text, empty until it is loaded."""
         return self._text or ""
+
+    def keys(self, width: int) -> Line:
+        return hint_line([*([("e", "Edit")] if self._edit else []), *self.KEYS], width)
+
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        return action != "edit" or self._edit is not None
+
+    def action_edit(self) -> None:
+        if self._edit is not None:
+            start_opening(self, partial(self._edit, self), "edit", exclusive=False)
 
     def action_read(self) -> None:
         start_worker(self, self._load, "text")

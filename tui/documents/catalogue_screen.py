@@ -188,9 +188,7 @@ class CatalogueScreen(Page[tuple[str, NextStep] | None], inherit_bindings=False)
         if not self._environment:
             self.show_notice("no environment is selected: select one in the tree, then press A")
         elif self._environment in self.shared.permissions.read_only:
-            self.show_notice(
-                f"environment {self._environment} is read-only: press ctrl+r in the main screen to change that"
-            )
+            self.show_notice(f"environment {self._environment} is read-only: `:read-only` changes that")
         else:
             start_worker(self, partial(self._order, entry), "order")
 

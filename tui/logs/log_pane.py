@@ -11,6 +11,7 @@ from textual.actions import SkipAction
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 
+from tui.key_names import keyless
 from tui.logs.buffer import LogEntry
 from tui.logs.feed import SINCE, LogFeed
 from tui.logs.heading import LogStatus, log_heading, no_heading
@@ -45,6 +46,10 @@ class LogPane(Stack):
         Binding("slash", "search", "Search", id="log.search"),
         Binding("h", "highlight", "Highlight more words", id="log.highlight"),
         Binding("0", "since", "Choose the start: a minute, hours or a day ago, or the whole log", id="log.since"),
+        *(
+            keyless(f"start('{option.key}')", f"Show {option.title}", id=f"log.since-{name}")
+            for name, option in zip(("1m", "5m", "15m", "30m", "1h", "6h", "1d", "start"), SINCE[1:], strict=True)
+        ),
         Binding("a", "part", "Next container, service or application, or all", id="log.container"),
         Binding("p", "previous", "Switch between the previous and the current run", id="log.previous"),
         Binding("c", "copy", "Copy the marked lines or the current one", id="log.copy"),
@@ -233,6 +238,9 @@ class LogPane(Stack):
         choices = [Choice(option.key, option.title, key=option.key) for option in SINCE]
         screen = ChooseScreen(self.shared, "Start of the log", choices, at=self.feed.since.key)
         self.app.push_screen(screen, self._since_chosen)
+
+    def action_start(self, key: str) -> None:
+        self._since_chosen([key])
 
     def _since_chosen(self, chosen: list[str] | None) -> None:
         if chosen and self.feed is not None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from functools import cached_property
+from functools import cached_property, partial
 from typing import TYPE_CHECKING
 
 from textual.screen import Screen
@@ -22,9 +22,11 @@ from tui.widgets.messages import Notice
 from tui.widgets.notice_line import NoticeLine
 
 if TYPE_CHECKING:
+    from tui.objects.notifications import Notifications
     from tui.objects.object_view import ObjectView
     from tui.state.discovery import Discovery
     from tui.state.operations import Operation, Operations
+    from tui.terminal.alerts import Alerts
 
 
 class BaseScreen(Screen[None], UniformContainer, inherit_bindings=False):
@@ -35,6 +37,8 @@ class BaseScreen(Screen[None], UniformContainer, inherit_bindings=False):
         self.shared = shared
         self.board = Board()
         self.panes = PaneLayout(self)
+        self.watched = 0
+        """The number of objects whose changes are reported."""
 
     # Implemented by the main screen
 
@@ -87,6 +91,19 @@ class BaseScreen(Screen[None], UniformContainer, inherit_bindings=False):
         """Show a message until it is dismissed."""
         self.query_one(NoticeLine).show_notice(message.text, message.state)
 
+    def show_on_top(self, message: Notice) -> None:
+        """Show a message on the page that covers this screen, if there is one."""
+        lines = [line for screen in self.app.screen_stack for line in screen.query(NoticeLine)]
+        lines[-1].show_notice(message.text, message.state)
+
+    async def close_pages(self) -> bool:
+        """Close the pages and dialogs that cover this screen; False if one of them holds typed work."""
+        while self.app.screen is not self:
+            if any(getattr(screen, "HOLDS_EDITS", False) for screen in self.app.screen_stack):
+                return False
+            await self.app.screen.dismiss()
+        return True
+
     async def show_run(self, environment: str) -> None:
         """Follow the run of an environment, even if something else was selected meanwhile."""
         self.select_environment(environment)
@@ -132,6 +149,23 @@ class BaseScreen(Screen[None], UniformContainer, inherit_bindings=False):
         operations = Operations(self.shared.clock)
         operations.changed = self._operation_changed
         return operations
+
+    @cached_property
+    def notifications(self) -> Notifications:
+        """The objects whose changes are reported."""
+        from tui.objects.notifications import Notifications
+        from tui.terminal.alerts import Alerts
+
+        return Notifications(self, self.shared, partial(self._report_change, Alerts(self)), self._count_watched)
+
+    def _report_change(self, alerts: Alerts, message: Notice) -> None:
+        self.show_notice(message)
+        self.show_on_top(message)
+        alerts.send(message.text)
+
+    def _count_watched(self) -> None:
+        self.watched = len(self.notifications)
+        self.offers_changed()
 
     def show_operations(self) -> None:
         """Open the list of operations."""

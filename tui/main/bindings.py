@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+from dataclasses import replace
+
 from textual.binding import Binding, BindingType
 
-from tui.state.console_actions import KEYED_ACTIONS
+from tui.key_names import keyless, split_keys
+from tui.state.console_actions import KEYED_ACTIONS, keys_of
 from tui.state.pane_tabs import TABS, title_of_tab
 
 _ACTION_BINDINGS: list[BindingType] = [
-    Binding(action.key or "", f"act('{action.id}')", action.title, id=f"action.{action.id}") for action in KEYED_ACTIONS
+    Binding(",".join(keys_of(action, {})), f"act('{action.id}')", action.title, id=f"action.{action.id}")
+    for action in KEYED_ACTIONS
 ]
 
 _TAB_BINDINGS: list[BindingType] = [
@@ -25,7 +30,9 @@ MAIN_BINDINGS: list[BindingType] = [
     Binding("z", "maximize", "Maximize or restore the pane", id="pane.maximize"),
     Binding("ctrl+right", "resize(4)", "Widen the tree", id="pane.wider"),
     Binding("ctrl+left", "resize(-4)", "Narrow the tree", id="pane.narrower"),
-    Binding("colon", "command", "Command", id="app.command"),
+    keyless("kill", "Delete with a grace period of one second", id="app.kill"),
+    keyless("run('aliases')", "Kinds, aliases and commands", id="app.aliases"),
+    keyless("run('forwards')", "Port-forwards", id="app.forwards"),
     Binding("J", "journal", "Journal of all actions", id="app.journal"),
     Binding("b", "bookmarks", "Bookmarks and workspaces", id="app.bookmarks"),
     Binding("f2", "next_view", "Next view of the workspace, or next bookmark", id="app.next-view"),
@@ -41,3 +48,16 @@ MAIN_BINDINGS: list[BindingType] = [
     Binding("q", "leave", "Quit", id="app.leave"),
     Binding("ctrl+c", "screen.copy_text", "Copy the selected text", id="app.copy", show=False),
 ]
+
+MAIN_IDS = frozenset(binding.id for binding in MAIN_BINDINGS if isinstance(binding, Binding))
+
+
+def bindings_by_key(keys: Mapping[str, str]) -> dict[str, list[Binding]]:
+    """The bindings of each key; changed ones come first, and the action of a registered one gets the key."""
+    by_key: dict[str, list[Binding]] = {}
+    for binding in (binding for binding in MAIN_BINDINGS if isinstance(binding, Binding)):
+        for key in split_keys(keys.get(binding.id or "") or binding.key):
+            action = f"{binding.action[:-1]}, {key!r})" if binding.action.startswith("act(") else binding.action
+            same_key = by_key.setdefault(key, [])
+            same_key.insert(0 if binding.id in keys else len(same_key), replace(binding, key=key, action=action))
+    return by_key

@@ -13,6 +13,8 @@ from core.api.tables import TableQuery
 from core.support.periods import parse_period
 from tui.logs.feed import TAIL, LogFeed
 from tui.main.base_screen import BaseScreen
+from tui.main.navigation import Navigation
+from tui.main.read_only import toggle_read_only
 from tui.main.theme_picker import pick_theme, set_theme
 from tui.main.workspaces import Workspaces
 from tui.objects.object_view import view_of_command, view_of_object
@@ -33,21 +35,29 @@ from tui.widgets.messages import Notice
 
 Run = Callable[[Command], Awaitable[None]]
 
+_IN_PLACE = frozenset({"quit", "help", "theme"})
+"""Commands that leave the open page as it is."""
+
 
 class Commands:
     """Parses, completes, remembers and runs commands on the main screen."""
 
-    def __init__(self, screen: BaseScreen) -> None:
+    def __init__(self, screen: BaseScreen, navigation: Navigation) -> None:
         self._screen = screen
+        self._navigation = navigation
         self.typed = SavedLines("commands")
         self.bookmarks = SavedLines("bookmarks")
         self.saved_forwards = SavedForwards()
-        self.workspaces = Workspaces(screen, self.bookmarks, self.run)
+        self.workspaces = Workspaces(screen, self.bookmarks, self.run_saved)
         self._namespaces: dict[ClusterRef, Sequence[str]] = {}
         self._verbs: Mapping[str, Run] = {
             "ctx": self._ctx,
             "env": self._env,
             "ns": self._ns,
+            "-": self._last_view,
+            "aliases": self._aliases,
+            "notify": self._notify,
+            "read-only": self._read_only,
             "new": self._new,
             "import": self._import,
             "catalogue": self._catalogue,
@@ -95,27 +105,65 @@ class Commands:
                 # Completion is optional: the command itself reports the error.
                 continue
 
-    async def run(self, text: str) -> None:
-        """Run a command line and report its error."""
+    async def run_saved(self, text: str) -> None:
+        """Run the command of a bookmark or a workspace, whose table has all namespaces unless it names some."""
+        await self.run(text, saved=True)
+
+    async def run(self, text: str, *, saved: bool = False) -> None:
+        """Run a command line and report its error; pages that are open are closed first."""
         if not text.strip():
             return
         try:
             first, space, rest = text.strip().removeprefix(":").partition(" ")
             text = self._screen.shared.aliases.get(first, first) + space + rest
             command = parse_command(text, self._screen.shared.all_clusters, self._screen.shared.groups)
-            await (self._verbs[command.verb](command) if command.is_verb else self._show(command))
+            if command.verb not in _IN_PLACE and not await self._screen.close_pages():
+                raise CommandError("save or cancel your changes first")
+            run = self._verbs.get(command.verb, self._show)
+            await (self._show(command, saved=saved) if run == self._show else run(command))
             self.typed.add(text.strip())
         except CommandError as error:
-            self._screen.show_notice(Notice(str(error)))
+            self._screen.show_on_top(Notice(str(error)))
         except Exception as error:
-            self._screen.show_notice(Notice(f":{text.strip()}: {describe_error(error)}"))
+            self._screen.show_on_top(Notice(f":{text.strip()}: {describe_error(error)}"))
 
-    async def _show(self, command: Command) -> None:
+    async def _show(self, command: Command, *, saved: bool = False) -> None:
         clusters = self._target_clusters(command)
-        view = view_of_command(command, clusters)
-        await self._screen.open_objects(view)
-        if problem := self._namespace_problem(view.query):
+        if saved and command.namespaces is None:
+            view = replace(view_of_command(command, clusters), follows=False)
+        else:
+            view = self._navigation.view_of(command, clusters)
+        await self._navigation.open(view, command.namespaces)
+        if not view.follows and (problem := self._namespace_problem(view.query)):
             self._screen.show_notice(Notice(problem, "degraded"))
+
+    async def _last_view(self, command: Command) -> None:
+        await self._navigation.toggle()
+
+    async def _aliases(self, command: Command) -> None:
+        from tui.objects.aliases_screen import AliasesScreen
+
+        screen = self._screen
+        kinds = {kind.id: kind for cluster in self._shown_clusters() for kind in await screen.discovery.kinds(cluster)}
+        if word := await screen.app.push_screen_wait(AliasesScreen(screen.shared, list(kinds.values()))):
+            await self.run(word)
+
+    async def _notify(self, command: Command) -> None:
+        screen, targets = self._screen, self._screen.pane.chosen
+        if command.words == ("off",):
+            screen.notifications.stop()
+            screen.show_notice(Notice("no object is watched any more", "ready"))
+            return
+        if command.words or not targets:
+            raise CommandError("select or mark objects in a table, then use `:notify`; `:notify off` stops all")
+        subject = str(targets[0]) if len(targets) == 1 else f"{len(targets)} objects"
+        text = "you will be" if screen.notifications.toggle(targets) else "you will no longer be"
+        screen.show_notice(Notice(f"{text} notified of changes to {subject}", "ready"))
+
+    async def _read_only(self, command: Command) -> None:
+        if command.words or self._screen.line is None:
+            raise CommandError("`:read-only` switches the selected environment or context, and takes no arguments")
+        await toggle_read_only(self._screen, self._screen.line.environment.environment)
 
     async def _logs(self, command: Command) -> None:
         from tui.logs.logs_screen import LogScreen
@@ -256,7 +304,9 @@ class Commands:
         from tui.main.can_i import can_i
 
         namespaces = [target.namespace for target in self._screen.chosen or () if target.namespace]
-        await can_i(self._screen, self._target_clusters(command)[0], (*namespaces, "default")[0], command.words)
+        cluster = self._target_clusters(command)[0]
+        namespaces += self._screen.shared.namespaces.current(cluster)
+        await can_i(self._screen, cluster, (*namespaces, "default")[0], command.words)
 
     async def _runs(self, command: Command) -> None:
         from tui.runs.live_runs_screen import LiveRunsScreen

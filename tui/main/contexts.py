@@ -97,11 +97,12 @@ class KubeContexts:
 
     async def _close_stale_views(self, moved: Sequence[ContextStatus]) -> None:
         """Close the pages and questions that may be about a context's former cluster; tables reload by themselves."""
-        screen, app = self._screen, self._screen.app
+        screen = self._screen
         for status in moved:
             screen.discovery.forget_cluster(ClusterRef.of_context(status.name))
-        while app.screen is not screen and not any(getattr(open_, "HOLDS_EDITS", False) for open_ in app.screen_stack):
-            await app.screen.dismiss()
+            if screen.watched:
+                screen.notifications.stop(ClusterRef.of_context(status.name))
+        await screen.close_pages()
         self._usages.follow(())
         self._usages.follow(screen.pane.clusters)
         screen.pane.forget()
@@ -132,7 +133,6 @@ class KubeContexts:
 
     async def _open_first(self) -> None:
         """Begin with the view that was asked for, by default the pods of kubectl's current context."""
-        from tui.objects.object_view import view_of_command
         from tui.state.command_parser import CommandError
 
         start_options, screen = self._start_options, self._screen
@@ -159,12 +159,12 @@ class KubeContexts:
             # The pane follows now, not with the next message, which would replace the view that is opened below.
             screen.refresh_board()
             self.select(cluster, now=True)
+        # Before the tab is opened, so that it begins with the right namespaces.
+        view = None if command.is_verb else self._prompt.navigation.view_of(command, command.clusters or ())
         await screen.show_tab("objects")
-        if command.is_verb:
+        if view is None:
             await self._prompt.commands.run(text)
-            return
-        view = view_of_command(command, command.clusters or ())
-        if start_options != StartOptions() and (screen.pane.view is None or view.command != screen.pane.view.command):
+        elif start_options != StartOptions() and (screen.pane.view is None or view.command != screen.pane.view.command):
             await screen.open_objects(view)
 
     async def _parse(self, text: str) -> Command:
@@ -195,6 +195,7 @@ class KubeContexts:
         try:
             details = await self._screen.shared.backend().contexts.details(cluster)
             board.connected(cluster, details)
+            self._prompt.navigation.connected(cluster, details)
         except asyncio.CancelledError:
             board.failed(cluster, "the connection was cancelled")
             raise

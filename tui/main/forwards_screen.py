@@ -83,7 +83,7 @@ class ForwardsScreen(TablePage[None], inherit_bindings=False):
         Binding("c", "copy", "Copy the address", id="forwards.copy"),
         Binding("s", "keep", "Keep under a name", id="forwards.keep"),
         Binding("K", "stop", "Stop", id="forwards.stop"),
-        Binding("delete", "forget", "Forget: keep no longer", id="forwards.forget"),
+        Binding("delete,backspace", "forget", "Forget: keep no longer", id="forwards.forget"),
     ]
 
     def __init__(self, shared: SharedState, saved: SavedForwards) -> None:

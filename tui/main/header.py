@@ -19,10 +19,12 @@ def header_line(
     *,
     read_only: frozenset[str] = frozenset(),
     contexts: int = 0,
+    watched: int = 0,
 ) -> Line:
     """Program name and path of the selection on the left; counts and badges (simulated, read-only) on the right."""
     left: Line = (Span(" Gondolier ", "title"), Span("  "), *_path(selected, glyphs))
-    right = (*_counts(board, glyphs, contexts, short=width < 100), *_badges(selected, read_only))
+    watching = (Span(f"{watched} watched   ", "accent"),) if watched else ()
+    right = (*watching, *_counts(board, glyphs, contexts, short=width < 100), *_badges(selected, read_only))
     return spread(left, (*right, Span(" ")), width, glyphs.ellipsis)
 
 

@@ -59,7 +59,7 @@ def _offer_lines(
 
 def _elsewhere_lines(offered: Sequence[Offer], width: int, glyphs: Glyphs, keys: Mapping[str, str]) -> list[Line]:
     offered_ids = {offer.action.id for offer in offered}
-    others = [action for action in KEYED_ACTIONS if action.id not in offered_ids]
+    others = [action for action in KEYED_ACTIONS if action.id not in offered_ids and key_text(action, keys)]
     lines: list[Line] = [EMPTY, (Span("On other lines", "title"),)] if others else []
     for action in others:
         text = f"{action.title} ({describe_subjects([action])})"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any, ClassVar
 
 from textual.binding import Binding, BindingType
@@ -10,6 +10,8 @@ from textual.dom import DOMNode
 from textual.screen import Screen
 
 from tui.dialogs.overlay import Overlay
+from tui.key_names import is_key, split_keys
+from tui.main.bindings import MAIN_IDS
 from tui.main.help import Rows, help_lines
 from tui.state.console_actions import Offer
 from tui.state.shared import SharedState
@@ -42,23 +44,28 @@ class HelpScreen(Overlay, inherit_bindings=False):
         )
 
 
-def sections_of(screen: Screen[Any]) -> list[tuple[str, Rows]]:
-    """The keys of the focused widget and its parents, then those of the screen and of the whole console."""
+def sections_of(screen: Screen[Any], changed: Mapping[str, str]) -> list[tuple[str, Rows]]:
+    """The keys of the focused widget and its parents, then those of the screen and of the whole console.
+
+    `changed` are the keys that differ from the defaults, by the id of their binding.
+    """
     focused_rows: dict[str, tuple[str, str, str]] = {}
     node: DOMNode | None = screen.focused
     while node is not None and node is not screen:
-        focused_rows = {**{row[2]: row for row in key_rows(node)}, **focused_rows}
+        focused_rows = {**{row[2]: row for row in key_rows(node, changed)}, **focused_rows}
         node = node.parent
-    everywhere = [*key_rows(screen), *key_rows(screen.app)]
+    everywhere = [*key_rows(screen, changed), *key_rows(screen.app, changed)]
     return [("Here", list(focused_rows.values())), ("Everywhere", everywhere)]
 
 
-def key_rows(node: DOMNode) -> Rows:
+def key_rows(node: DOMNode, changed: Mapping[str, str]) -> Rows:
     """The keys that a widget binds, grouped by action, without those of registered actions."""
     rows: dict[tuple[str, str], list[str]] = {}
-    for bindings in bindings_of(node).key_to_bindings.values():
+    effective = bindings_of(node).copy()
+    effective.apply_keymap({name: ",".join(split_keys(own)) for name, own in changed.items() if name not in MAIN_IDS})
+    for bindings in effective.key_to_bindings.values():
         for binding in bindings:
-            if not binding.action.startswith("act("):
+            if not binding.action.startswith("act(") and is_key(binding.key):
                 keys = rows.setdefault((binding.description, binding.id or ""), [])
                 keys.append(node.app.get_key_display(binding))
-    return [(" ".join(keys), description, name) for (description, name), keys in rows.items()]
+    return [(" ".join(dict.fromkeys(keys)), description, name) for (description, name), keys in rows.items()]

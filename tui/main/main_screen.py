@@ -5,7 +5,7 @@ from __future__ import annotations
 import gc
 from functools import partial
 from time import monotonic
-from typing import TYPE_CHECKING, ClassVar
+from typing import ClassVar
 
 from textual import on
 from textual.app import ComposeResult
@@ -13,7 +13,7 @@ from textual.binding import BindingType
 
 from core.api.live.releases import RELEASE
 from tui.main.base_screen import BaseScreen
-from tui.main.bindings import MAIN_BINDINGS
+from tui.main.bindings import MAIN_BINDINGS, bindings_by_key
 from tui.main.command_prompt import CommandPrompt
 from tui.main.contexts import KubeContexts
 from tui.main.environment_changes import EnvironmentChanges
@@ -35,13 +35,11 @@ from tui.state.pane_tabs import TAB_REPLACEMENTS, TABS, Tab
 from tui.state.shared import SharedState
 from tui.state.start_options import StartOptions
 from tui.state.tree import LineKey
-from tui.widgets.background_work import repeat, run_later, start_worker
+from tui.textual_internals import bindings_of
+from tui.widgets.background_work import repeat, run_later, start_opening, start_worker
 from tui.widgets.containers import SideBySide, Stack
 from tui.widgets.messages import BookmarkRequested, Notice, ObjectOpened, SelectionChanged
 from tui.widgets.notice_line import NoticeLine
-
-if TYPE_CHECKING:
-    pass
 
 _WIDTHS: list[tuple[int, str]] | None = [(0, "-narrow"), (100, "-wide")]
 """Tree and pane are side by side from this number of columns."""
@@ -78,6 +76,7 @@ class MainScreen(BaseScreen, inherit_bindings=False):
         &.-narrow Pane { display: none; }
         &.-narrow.-pane Pane { display: block; }
         &.-narrow.-pane #side { display: none; }
+        &.-tucked.-pane #side { display: none; }
         &.-maximized #side { display: none; }
         &.-maximized.-tree #side { display: block; width: 1fr; max-width: 100%; }
         &.-maximized.-tree Pane { display: none; }
@@ -92,6 +91,7 @@ class MainScreen(BaseScreen, inherit_bindings=False):
         """`first` is the line of the tree that is selected at the start, `start_options` the view."""
         super().__init__(shared)
         self._first = first
+        bindings_of(self).key_to_bindings = bindings_by_key(shared.keys)
         self.prompt = CommandPrompt(self)
         self.actions = SelectionActions(self, self.prompt)
         self.usages = ClusterUsages(self)
@@ -104,6 +104,7 @@ class MainScreen(BaseScreen, inherit_bindings=False):
         self.changes = EnvironmentChanges(self)
         self.refreshing = False
         self._refreshed = 0.0
+        self._highlighted: LineKey = ()
 
     def compose(self) -> ComposeResult:
         glyphs = self.shared.glyphs
@@ -146,6 +147,7 @@ class MainScreen(BaseScreen, inherit_bindings=False):
         self.refreshing = False
         self._refreshed = monotonic()
         self.changes.follow()
+        self.panes.tuck_tree(bool(len(self.shared.contexts)) and not len(self.board))
         self.environments.show_tree(self.tree_contents.lines(), self.tree_contents.placeholder)
         self._show_selection()
         self.first_use.offer()
@@ -157,10 +159,13 @@ class MainScreen(BaseScreen, inherit_bindings=False):
 
     def offers_changed(self) -> None:
         line, shared = self.line, self.shared
-        about = partial(header_line, read_only=shared.permissions.read_only, contexts=len(self.shared.contexts))
+        read_only, contexts = shared.permissions.read_only, len(shared.contexts)
+        about = partial(header_line, read_only=read_only, contexts=contexts, watched=self.watched)
         self.query_one(HeaderLine).show(lambda width: [about(self.board, line, width, shared.glyphs)])
         pane_keys = self.pane.keys if self.pane.has_focus_within else ()
-        self.query_one(KeyLine).show_hints(key_hints(self.actions.offers, pane_keys, shared.keys))
+        hints = key_hints(self.actions.offers, pane_keys, shared.keys, tree_hidden=self.panes.hides_tree)
+        self.query_one(KeyLine).show_hints(hints)
+        self.pane.show_digits()
 
     def on_screen_resume(self) -> None:
         self._tick()
@@ -189,8 +194,12 @@ class MainScreen(BaseScreen, inherit_bindings=False):
 
     @on(EnvironmentTree.LineHighlighted)
     def _on_highlighted(self) -> None:
-        if self.line is not None and not self.line.has_document:
-            self.contexts.select(self.line.cluster)
+        line = self.line
+        if line is not None and not line.has_document:
+            self.contexts.select(line.cluster)
+        if line is not None and line.key != self._highlighted:
+            self._highlighted = line.key
+            self.shared.namespaces.visit(line.cluster if line.kind == "namespace" else None, line.namespaces)
         self._show_selection()
         self.actions.review()
 
@@ -223,16 +232,31 @@ class MainScreen(BaseScreen, inherit_bindings=False):
         line = self.line
         if line is not None and line.kind == "more":
             self.tree_contents.show_more(line.key[:-1])
-        else:
-            self.panes.open_pane()
+            return
+        if line is not None and line.kind == "namespace" and line.cluster is not None:
+            self.shared.namespaces.choose(line.cluster, line.namespaces)
+        self.panes.open_pane()
 
     # Keys
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        return self.actions.handles_key(str(parameters[0])) if action == "act" and self.is_mounted else True
+        by_key = action == "act" and len(parameters) == 2 and self.is_mounted
+        return self.actions.handles_key(str(parameters[0]), str(parameters[1])) if by_key else True
 
-    def action_act(self, name: str) -> None:
-        self.actions.act(name)
+    def action_act(self, name: str, key: str = "") -> None:
+        self.actions.act(name, key)
+
+    def action_kill(self) -> None:
+        self.actions.act("delete", presets={"grace": "1"})
+
+    def action_run(self, command: str) -> None:
+        self.prompt.run(command)
+
+    def action_history(self, by: int) -> None:
+        start_opening(self, partial(self.prompt.navigation.step, by), "command", exclusive=False)
+
+    def action_dismiss_notice(self) -> None:
+        self.query_one(NoticeLine).dismiss()
 
     def action_user_command(self, title: str) -> None:
         self.actions.run_command(title)

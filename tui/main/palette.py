@@ -12,6 +12,7 @@ from functools import partial
 from textual.command import DiscoveryHit, Hit, Hits, Provider
 from textual.screen import Screen
 
+from tui.key_names import is_key
 from tui.main.main_screen import MainScreen
 from tui.state.command_parser import COMMANDS
 from tui.state.console_actions import Offer
@@ -70,7 +71,7 @@ def _entries_of_keys(screen: Screen[object]) -> Iterator[_Entry]:
     # What the page is for comes before the keys that move in it.
     for action, active in sorted(by_action.items(), key=lambda pair: pair[1].node is not screen):
         binding = active.binding
-        if binding.description and action != "command_palette":
+        if binding.description and action != "command_palette" and is_key(binding.key):
             run = partial(screen.app.run_action, action, active.node)
             yield _Entry(binding.description, run, screen.app.get_key_display(binding), binding.id or action)
 

@@ -17,6 +17,16 @@ class PaneLayout:
 
     def __init__(self, screen: Screen[None]) -> None:
         self._screen = screen
+        self._wants_both = False
+
+    @property
+    def hides_tree(self) -> bool:
+        """Whether the tree is hidden because the pane has the focus."""
+        return self._screen.has_class("-tucked", "-pane")
+
+    def tuck_tree(self, on: bool) -> None:
+        """Show the tree only while it has the focus, unless the user has asked for both panes."""
+        self._screen.set_class(on and not self._wants_both, "-tucked")
 
     def open_pane(self) -> None:
         """Focus the pane; if only one pane fits, show this one."""
@@ -42,6 +52,10 @@ class PaneLayout:
     def maximize(self) -> None:
         """Maximize the focused pane, or restore both."""
         screen = self._screen
+        if screen.has_class("-tucked"):
+            self._wants_both = True
+            self.tuck_tree(False)
+            return
         screen.toggle_class("-maximized")
         screen.set_class(screen.has_class("-maximized") and screen.query_one(EnvironmentTree).has_focus, "-tree")
 
@@ -52,7 +66,7 @@ class PaneLayout:
 
     def resize(self, by: int) -> None:
         """Change the width of the tree by this number of columns; does nothing if only one pane is visible."""
-        if self._single:
+        if self._single or self.hides_tree:
             return
         screen = self._screen
         side, pane = screen.query_one("#side", Widget), screen.query_one(Pane)
@@ -70,7 +84,7 @@ class PaneLayout:
     def _show_one(self, name: str) -> None:
         """Select the pane to show if only one fits; if both fit, skip the style update because nothing changes."""
         for mark in ("-pane", "-tree"):
-            self._screen.set_class(mark == name, mark, update=self._single)
+            self._screen.set_class(mark == name, mark, update=self._single or self._screen.has_class("-tucked"))
 
     @property
     def _single(self) -> bool:

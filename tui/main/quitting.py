@@ -17,7 +17,7 @@ async def quit_console(screen: BaseScreen) -> None:
         from tui.main.quit_screen import QuitScreen
 
         answer = await screen.app.push_screen_wait(QuitScreen(screen.shared, running))
-        if answer == "stay" or (answer == "stop" and not await _cancel_runs(screen, running)):
+        if answer in ("stay", None) or (answer == "stop" and not await _cancel_runs(screen, running)):
             return
     screen.app.exit()
 

@@ -2,13 +2,27 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING
 
+from textual.binding import Binding
+from textual.keys import format_key
+
+from core.actions import Action
 from tui.main.base_screen import BaseScreen
 from tui.main.command_prompt import CommandPrompt
-from tui.state.console_actions import KEYED_ACTIONS, Offer, describe_subjects, find_offer, key_text, offers, offers_on
+from tui.state.console_actions import (
+    ALL_ACTIONS,
+    KEYED_ACTIONS,
+    Offer,
+    describe_subjects,
+    find_offer,
+    keys_of,
+    offers,
+    offers_on,
+)
+from tui.state.keymaps import k9s_hint
 from tui.state.shared import describe_error
 from tui.textual_internals import bindings_of
 from tui.widgets.background_work import start_opening, start_worker
@@ -38,35 +52,49 @@ class SelectionActions:
         status = self._screen.status_of(objects[0].cluster.environment) if objects else None
         return offers_on(objects, status, self._screen.shared.permissions) if status is not None else []
 
-    def handles_key(self, name: str) -> bool:
-        """Whether this action handles its key: of several with the same key, the offered one, else the first.
+    def handles_key(self, name: str, key: str) -> bool:
+        """Whether this action handles a key: of several with this key, the nearest offered one, else the first.
 
         The first one then reports where the key is available.
         """
-        offered = {offer.action.id for offer in self.offers}
-        same_key = _actions_with_key_of(name)
-        return name in offered or (offered.isdisjoint(same_key) and name == same_key[0])
+        same_key = [action.id for action in self._actions_with(key)]
+        return name == next((offer.action.id for offer in self.offers if offer.action.id in same_key), same_key[0])
 
-    def act(self, name: str) -> None:
-        """Run an action on the selection, or report why it is not available."""
+    def _actions_with(self, key: str) -> list[Action]:
+        return [action for action in KEYED_ACTIONS if key in keys_of(action, self._screen.shared.keys)]
+
+    def act(self, name: str, key: str = "", presets: Mapping[str, str] | None = None) -> None:
+        """Run an action on the selection, or report why it is not available; `presets` fill in its arguments."""
         offered = self.offers
         offer = find_offer(offered, name)
         if offer is None and self._screen.chosen is not None and not self._screen.chosen:
             why = "the table is empty" if self._screen.pane.filled else "the table is still loading"
             self._screen.show_notice(Notice(f"nothing is selected: {why}", "unknown"))
         elif offer is None:
-            actions = [action for action in KEYED_ACTIONS if action.id in _actions_with_key_of(name)]
-            key = key_text(next(action for action in actions if action.id == name), self._screen.shared.keys)
-            self._screen.show_notice(Notice(f"{key} is not available here: {describe_subjects(actions)}", "unknown"))
+            self._screen.show_notice(Notice(self._unavailable(name, key, offered), "unknown"))
         elif offer.refusal is not None:
             self._screen.show_notice(Notice(f"{offer.action.title}: {offer.refusal}", "degraded"))
         else:
             from tui.dialogs.questions import UNCONFIRMED
 
             start = start_worker if name in UNCONFIRMED else start_opening
-            start(self._screen, partial(self._perform, offer), "actions", exclusive=False)
+            start(self._screen, partial(self._perform, offer, presets), "actions", exclusive=False)
 
-    async def _perform(self, offer: Offer) -> None:
+    def _unavailable(self, name: str, key: str, offered: Sequence[Offer]) -> str:
+        """Where a key is available, or what to press if it does something here in k9s."""
+        if not key:
+            action = next(action for action in ALL_ACTIONS if action.id == name)
+            return f"{action.title} is not available here: {describe_subjects([action])}"
+        keys = self._screen.shared.keys
+        here = (
+            Binding(own, "", offer.action.title, id=f"action.{offer.action.id}")
+            for offer in offered
+            for own in keys_of(offer.action, keys)
+        )
+        where = f"{format_key(key)} is not available here: {describe_subjects(self._actions_with(key))}"
+        return (self._screen.shared.keymap != "k9s" and k9s_hint(key, here)) or where
+
+    async def _perform(self, offer: Offer, presets: Mapping[str, str] | None) -> None:
         from tui.actions.perform import perform
 
         try:
@@ -78,7 +106,7 @@ class SelectionActions:
             ):
                 self._screen.show_notice(Notice(f"{offer.action.title}: {now.refusal}", "degraded"))
                 return
-            await perform(self._screen, offer)
+            await perform(self._screen, offer, presets)
         except Exception as error:
             self._screen.show_notice(Notice(f"{offer.action.title}: {describe_error(error)}"))
 
@@ -123,9 +151,3 @@ class SelectionActions:
         except Exception:
             # Unknown permissions do not block an action: the server refuses it if necessary, with a reason.
             return False
-
-
-def _actions_with_key_of(name: str) -> list[str]:
-    """The ids of all actions with the same default key as this one, in the order of registration."""
-    key = next(action.key for action in KEYED_ACTIONS if action.id == name)
-    return [action.id for action in KEYED_ACTIONS if action.key == key]

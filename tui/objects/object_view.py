@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from core.api.live.releases import RELEASE_OBJECTS
@@ -17,12 +17,21 @@ from tui.state.tree import TreeLine
 
 @dataclass(frozen=True, slots=True)
 class ObjectView:
-    """A table of live objects: its query, its filter, and the object under the cursor at first."""
+    """A table of live objects: its query, its filter, and the object under the cursor at first.
+
+    One that `follows` shows the current namespaces of its cluster, whenever it is shown.
+    """
 
     query: TableQuery
     title: str = ""
     filter: str = ""
     name: str = ""
+    follows: bool = field(default=False, compare=False)
+
+    def in_namespaces(self, names: tuple[str, ...]) -> ObjectView:
+        """The same table in other namespaces, without a title that names the former one."""
+        outdated = names != self.query.namespaces and self.title.rpartition(" of ")[2] in self.query.namespaces
+        return replace(self, query=replace(self.query, namespaces=names), title="" if outdated else self.title)
 
     @property
     def command(self) -> str:
@@ -42,7 +51,9 @@ def default_view(line: TreeLine | None) -> ObjectView | None:
     if line is None or not clusters:
         return None
     if line.cluster is not None:
-        return ObjectView(TableQuery(clusters, "pods", line.namespaces), f"pods of {line.name}")
+        return ObjectView(
+            TableQuery(clusters, "pods", line.namespaces), f"pods of {line.name}", follows=_is_whole(line)
+        )
     if line.node is not None:
         return pods_of_node(clusters[0], line.node.name)
     if line.kind in ("control-plane", "workers", "pool", "gateways"):
@@ -50,7 +61,14 @@ def default_view(line: TreeLine | None) -> ObjectView | None:
     if line.component is not None and line.component.kind == "KubernetesPod":
         query = TableQuery(clusters, "pods", (line.component.namespace,), pod_labels(line.component.name))
         return ObjectView(query, f"pods of {line.component.name}", name=line.instance)
-    return ObjectView(TableQuery(clusters, "pods", namespaces_of(line)), f"pods of {line.key[-1]}")
+    return ObjectView(
+        TableQuery(clusters, "pods", namespaces_of(line)), f"pods of {line.key[-1]}", follows=_is_whole(line)
+    )
+
+
+def _is_whole(line: TreeLine) -> bool:
+    """Whether a line stands for one whole cluster."""
+    return line.kind in ("context", "cluster")
 
 
 def events_view(line: TreeLine | None) -> ObjectView | None:
@@ -59,7 +77,9 @@ def events_view(line: TreeLine | None) -> ObjectView | None:
     if line is None or not clusters:
         return None
     if line.cluster is not None:
-        return ObjectView(TableQuery(clusters, "events", line.namespaces), f"events of {line.name}")
+        return ObjectView(
+            TableQuery(clusters, "events", line.namespaces), f"events of {line.name}", follows=_is_whole(line)
+        )
     name = line.node.name if line.node is not None else line.instance
     fields = f"involvedObject.name={name}" if name else ""
     return ObjectView(
@@ -72,7 +92,7 @@ def view_of_command(command: Command, clusters: tuple[ClusterRef, ...]) -> Objec
     resource = " ".join((command.verb, *command.words))
     query = TableQuery(clusters, resource, command.namespaces or (), command.labels, command.fields)
     title = f"tree of {' '.join(command.words) or 'workloads'}" if command.verb == TREE else ""
-    return ObjectView(query, title, command.filter)
+    return ObjectView(query, title, command.filter, follows=len(clusters) == 1)
 
 
 def tree_view(target: Target, name: str = "") -> ObjectView:
@@ -114,7 +134,7 @@ def contents_view(row: LiveRow) -> ObjectView | None:
     if kind == "Node":
         return pods_of_node(row.cluster, row.name)
     if kind == "Namespace":
-        return ObjectView(TableQuery((row.cluster,), "pods", (row.name,)), f"pods of {row.name}")
+        return ObjectView(TableQuery((row.cluster,), "pods", (row.name,)), f"pods of {row.name}", follows=True)
     if kind == "CronJob":
         query = TableQuery((row.cluster,), "jobs", (row.namespace,))
         return ObjectView(query, f"jobs of {row.name}", filter=f"^{row.name}-")

@@ -79,7 +79,7 @@ def _scope(view: ObjectView, kind: Kind | None, sources: Sequence[SourceState]) 
     # A user without rights in the whole cluster sees fewer namespaces than those that were asked for.
     only = dict.fromkeys(source.namespace for source in sources)
     everywhere = everywhere if "" in only or not only else f"only {', '.join(only)}"
-    namespaces = ", ".join(query.namespaces) or everywhere
+    namespaces = (", ".join(query.namespaces) or everywhere) if kind is None or kind.namespaced else ""
     without = sum(bool(source.trouble) and source.since is None for source in sources)
     clusters += f", {without} without {_resource_name(view, kind)}" if without else ""
     parts = [clusters, namespaces, query.labels, query.fields if not view.title else ""]

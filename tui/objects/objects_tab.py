@@ -16,18 +16,21 @@ from core.api.live.clusters import Listing
 from core.api.objects import ClusterRef, Kind, Target
 from core.api.tables import LiveRow, SourceState, TableChanged
 from core.support.errors import Refusal
-from tui.dialogs.pane_tab import PaneTab
+from tui.key_names import keyless
 from tui.objects.live_table import live_table, settings_problem
+from tui.objects.namespace_keys import NamespaceKeys
+from tui.objects.object_lines import ObjectLines
 from tui.objects.object_view import ObjectView, contents_view
 from tui.objects.objects_heading import TableStatus, objects_heading, placeholder
 from tui.objects.reason_line import ReasonLine
 from tui.objects.table_filter import CHUNK, TableFilter
 from tui.objects.table_saving import save_table
 from tui.objects.usage_columns import USAGE_TITLES
+from tui.objects.view_stack import ViewStack
 from tui.state.shared import SharedState, describe_error
 from tui.state.tree import LineKey, TreeLine
 from tui.themes.view_settings import settings_of
-from tui.widgets.background_work import start_opening, start_worker
+from tui.widgets.background_work import start_worker
 from tui.widgets.messages import BookmarkRequested, Notice, ObjectOpened, SelectionChanged, ViewOpening
 from tui.widgets.prompt_line import Prompt, PromptLine, show_prompt
 from tui.widgets.strip_line import StripLine
@@ -42,7 +45,7 @@ _NO_COLUMN: Column[LiveRow] = Column("", lambda row, now: "", lambda row: ())
 DefaultView = Callable[[TreeLine | None], ObjectView | None]
 
 
-class ObjectsTab(PaneTab):
+class ObjectsTab(NamespaceKeys):
     """Shows the selected line's objects; opened tables are stacked on top, and Escape returns to the previous one.
 
     `first` returns the view for a line of the tree.
@@ -59,7 +62,10 @@ class ObjectsTab(PaneTab):
         Binding("S,ctrl+s", "save", "Save the table", id="objects.save"),
         Binding("B", "bookmark", "Bookmark this view", id="objects.bookmark"),
         Binding("comma", "columns", "Choose the columns", id="objects.columns"),
-        Binding("N", "namespaces", "Choose the namespaces", id="objects.namespaces"),
+        Binding("m", "screen.run('notify')", "Notify of changes to these objects, or stop", id="objects.notify"),
+        keyless("screen.run('-')", "The table before this one", id="objects.last-view"),
+        keyless("screen.history(-1)", "Back in the history of tables", id="objects.earlier-view"),
+        keyless("screen.history(1)", "Forward in the history of tables", id="objects.later-view"),
     ]
 
     def __init__(self, shared: SharedState, first: DefaultView, *, id: str) -> None:
@@ -67,7 +73,7 @@ class ObjectsTab(PaneTab):
         self._default_view = first
         self._line: LineKey | None = None
         self._first: ObjectView | None = None
-        self._views: list[ObjectView] = []
+        self._views = ViewStack(shared.namespaces)
         self._listing: Listing | None = None
         self._error = ""
         self._hidden: dict[str, frozenset[str]] = {}
@@ -75,7 +81,7 @@ class ObjectsTab(PaneTab):
 
     def compose(self) -> ComposeResult:
         yield StripLine(self.shared.glyphs)
-        yield TableView(self.shared.glyphs, self.shared.clock)
+        yield TableView(self.shared.glyphs, self.shared.clock, lines=ObjectLines)
         yield ReasonLine(self.shared)
 
     def on_mount(self) -> None:
@@ -88,14 +94,18 @@ class ObjectsTab(PaneTab):
         return self.lines
 
     @property
-    def lines(self) -> TableLines:
+    def lines(self) -> ObjectLines:
         """The rows."""
-        return self.query_one(TableLines)
+        return self.query_one(ObjectLines)
+
+    @property
+    def row(self) -> LiveRow | None:
+        row = self.lines.selected
+        return row if isinstance(row, LiveRow) else None
 
     @property
     def view(self) -> ObjectView | None:
-        """The current view."""
-        return self._views[-1] if self._views else None
+        return self._views.top
 
     @property
     def filled(self) -> bool:
@@ -116,20 +126,20 @@ class ObjectsTab(PaneTab):
 
     def show_line(self, line: TreeLine | None, restart: bool = False) -> None:
         key, first = line.key if line is not None else None, self._default_view(line)
-        same = key == self._line and (first == self._first or self._views != [self._first])
+        same = key == self._line and (first == self._first or not self._views.holds_only(self._first))
         if same and restart and self._listing is not None:
             self._listing.retry()
         if same and not (restart and self._listing is None):
+            if self._views.follow():
+                self._read()
             return
         self._line, self._first = key, first
-        self._views = [first] if first is not None else []
+        self._views.reset(first)
         self._read()
 
     def open(self, view: ObjectView) -> None:
         """Show a view on top of the current one, or return to it if it is below."""
-        if view != self.view:
-            below = self._views.index(view) if view in self._views else len(self._views)
-            self._views[below:] = [view]
+        if self._views.push(view):
             self._read()
             self.post_message(ViewOpening(self._is_loading))
 
@@ -209,9 +219,9 @@ class ObjectsTab(PaneTab):
         for key in change.gone:
             self._filter.forget(key)
         self.lines.update_rows(dict.fromkeys(change.gone) | {row.key: row for row in change.rows[:CHUNK]})
-        await self._add_remaining(change.rows)
+        await self.lines.add_remaining(change.rows)
         if empty and view.name:
-            self._go_to(view.name)
+            self.lines.go_to(view.name)
         self._show_heading()
         # Compared by identity, which is faster than comparing the rows.
         if empty or list(map(id, chosen)) != list(map(id, self.lines.chosen)):
@@ -222,22 +232,6 @@ class ObjectsTab(PaneTab):
         if text != self.lines.placeholder:
             self.lines.placeholder = text
             self.lines.repaint_changed()
-
-    async def _add_remaining(self, rows: Sequence[LiveRow]) -> None:
-        """Add the remaining rows in chunks and show them together at the end."""
-        if len(rows) <= CHUNK:
-            return
-        for start in range(CHUNK, len(rows), CHUNK):
-            await asyncio.sleep(0)
-            self.lines.table.put(rows[start : start + CHUNK])
-        await asyncio.sleep(0)
-        self.lines.table.arrange()
-        self.lines.rearrange()
-
-    def _go_to(self, name: str) -> None:
-        row = next((row for row in self.lines.table.rows if row.name == name), None)
-        if row is not None:
-            self.lines.select(row.key)
 
     # Filter
 
@@ -258,8 +252,7 @@ class ObjectsTab(PaneTab):
         await show_prompt(self, prompt)
 
     def _narrow(self, text: str) -> None:
-        if self._views:
-            self._views[-1] = replace(self._views[-1], filter=text.strip())
+        self._views.set_filter(text.strip())
         self._filter.narrow(self.lines.table, text)
         self.lines.rearrange()
         self._show_heading()
@@ -273,10 +266,12 @@ class ObjectsTab(PaneTab):
     def on_table_lines_row_chosen(self, event: TableLines.RowChosen) -> None:
         event.stop()
         contents = contents_view(event.row)
-        if contents is not None:
-            self.open(contents)
-        else:
+        if contents is None:
             self.post_message(ObjectOpened(event.row))
+            return
+        if contents.follows:
+            self.shared.namespaces.choose(event.row.cluster, contents.query.namespaces)
+        self.open(contents)
 
     def on_table_lines_view_changed(self, event: TableLines.ViewChanged) -> None:
         self._show_heading()
@@ -295,7 +290,8 @@ class ObjectsTab(PaneTab):
             self._views.pop()
             self._read()
         else:
-            await self.screen.run_action("back")
+            # In k9s, the key is pressed once too often without harm.
+            await self.screen.run_action("dismiss_notice" if self.shared.keymap == "k9s" else "back")
 
     # Columns and namespaces
 
@@ -314,35 +310,23 @@ class ObjectsTab(PaneTab):
         self._hidden[self._listing.shape.kind.id] = table.hidden
         self.lines.rearrange()
 
-    def action_namespaces(self) -> None:
-        if self.view is not None:
-            start_opening(self, partial(self._choose_namespaces, self.view), "namespaces")
-
-    async def _choose_namespaces(self, view: ObjectView) -> None:
-        from tui.objects.table_choices import list_namespaces, namespaces_dialog
-
-        try:
-            names = await list_namespaces(self.shared, view.query)
-        except Exception as error:
-            self.post_message(Notice(describe_error(error)))
-            return
-        selected = await self.app.push_screen_wait(namespaces_dialog(self.shared, view.query, names))
-        if selected:
-            self.show_namespaces(() if len(selected) == len(names) else tuple(selected))
-
     def show_namespaces(self, names: tuple[str, ...]) -> None:
-        """Show other namespaces in the same table; no names mean all."""
-        if self.view is not None:
-            self._views[-1] = replace(self.view, query=replace(self.view.query, namespaces=names))
-            self._read()
+        if self._kind is not None and not self._kind.namespaced:
+            self.post_message(Notice(f"other tables now show {', '.join(names) or 'all namespaces'}", "ready"))
+        self._views.set_namespaces(names)
+        self._read()
+        self.post_message(ViewOpening(self._is_loading))
 
     # Copy, save and bookmark
 
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        if action == "copy" and self.shared.keymap == "k9s":
+            # There, its key cordons a node.
+            return self._kind is None or self._kind.built_in != "Node"
+        return super().check_action(action, parameters)
+
     def action_copy(self) -> None:
-        if rows := [row for row in self.lines.chosen if isinstance(row, LiveRow)]:
-            self.app.copy_to_clipboard("\n".join(row.name for row in rows))
-            summary = rows[0].name if len(rows) == 1 else f"{len(rows)} names"
-            self.post_message(Notice(f"copied: {summary}", "ready"))
+        self.lines.copy_names()
 
     def action_save(self) -> None:
         if self.view is not None:
@@ -375,8 +359,8 @@ class ObjectsTab(PaneTab):
 
     def _explain(self) -> None:
         """Say why the object under the cursor is broken while only such objects are shown."""
-        row = self.lines.selected if self.lines.table.only_faults else None
-        self.query_one(ReasonLine).explain(row.target if isinstance(row, LiveRow) else None)
+        row = self.row if self.lines.table.only_faults else None
+        self.query_one(ReasonLine).explain(row.target if row is not None else None)
 
     def _build_lines(self, width: int) -> list[Line]:
         return objects_heading(self._status, width, self.shared.clock(), self.shared.glyphs)

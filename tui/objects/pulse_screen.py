@@ -21,6 +21,7 @@ from tui.state.board import Board
 from tui.state.shared import SharedState, describe_error
 from tui.widgets.background_work import repeat, run_later, start_worker
 from tui.widgets.line_view import LineView
+from tui.widgets.notice_line import NoticeLine
 from tui.widgets.strip_line import StripLine
 from tui.widgets.text import Line, Span
 
@@ -57,6 +58,7 @@ class PulseScreen(Screen[None], inherit_bindings=False):
     def compose(self) -> ComposeResult:
         yield StripLine(self.shared.glyphs, id="pulse-heading")
         yield LineView(self.shared.glyphs, id="pulse")
+        yield NoticeLine(self.shared.glyphs)
 
     def on_mount(self) -> None:
         self.set_class(self.shared.glyphs.ascii, "-ascii")

@@ -23,6 +23,13 @@ async def list_namespaces(shared: SharedState, query: TableQuery) -> list[str]:
     return sorted({name for names in names_by_cluster for name in names})
 
 
+def favourites_dialog(shared: SharedState, favourites: Sequence[str]) -> ChooseScreen:
+    """A dialog in which a digit chooses all namespaces or a favourite; its values are the digits."""
+    titles = ("all namespaces", *favourites)
+    choices = [Choice(str(digit), title, key=str(digit)) for digit, title in enumerate(titles)]
+    return ChooseScreen(shared, "Favourite namespaces; :ns NAME adds one", choices)
+
+
 def namespaces_dialog(shared: SharedState, query: TableQuery, names: Sequence[str]) -> ChooseScreen:
     """A dialog with these namespaces, in which those of the query are selected."""
     chosen = frozenset(query.namespaces) or frozenset(names)

@@ -23,6 +23,10 @@ COMMANDS: dict[str, str] = {
     "ctx": "select a cluster",
     "env": "select an environment",
     "ns": "select namespaces",
+    "-": "return to the table before this one",
+    "aliases": "list all kinds, aliases and commands",
+    "notify": "notify of changes to the marked objects, or stop",
+    "read-only": "turn read-only on or off",
     "new": "create an environment",
     "import": "import an environment from a file",
     "catalogue": "add applications",
@@ -47,10 +51,16 @@ COMMANDS: dict[str, str] = {
 }
 """Commands other than kinds of objects, with their descriptions."""
 
-_ALIASES = {
+ALIASES = {
     "q": "quit",
+    "q!": "quit",
+    "qa": "quit",
+    "?": "help",
+    "alias": "aliases",
     "pulses": "pulse",
+    "pu": "pulse",
     "context": "ctx",
+    "contexts": "ctx",
     "cluster": "ctx",
     "j": "journal",
     "b": "bookmarks",
@@ -58,8 +68,12 @@ _ALIASES = {
     "helm": "releases",
     "xray": "tree",
     "forward": "forwards",
+    "pf": "forwards",
+    "portforward": "forwards",
+    "portforwards": "forwards",
     "ws": "workspace",
 }
+"""Other names of commands, among them those of k9s."""
 
 SCOPED_COMMANDS = ("logs", "releases", "changes", "find", "compare", "tree")
 """Commands that take the same arguments as a kind: namespaces, labels, clusters and a filter."""
@@ -119,7 +133,7 @@ def parse_command(
     words = typed.split()
     if not words:
         raise CommandError("enter a kind or a command, such as `:pods`")
-    verb = _ALIASES.get(words[0].lower(), words[0].lower())
+    verb = ALIASES.get(words[0].lower(), words[0].lower())
     if verb == "import":
         return Command(verb, _path(typed[len(words[0]) :].strip()))
     if verb in COMMANDS and verb not in SCOPED_COMMANDS:
@@ -231,7 +245,7 @@ def completion(text: str, candidates: CompletionWords) -> str | None:
     if not space:
         return _first_match(word, [*sorted(candidates.kinds, key=len), *COMMANDS])
     verb = prefix.split()[0].lower() if prefix.split() else ""
-    if word.startswith("@") or verb in ("ctx", "context", "cluster"):
+    if word.startswith("@") or ALIASES.get(verb, verb) == "ctx":
         mark = "@" if word.startswith("@") else ""
         before, comma, last = word.removeprefix(mark).rpartition(",")
         completed = _first_match(last, candidates.clusters)

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from textual.events import Key
+from textual.keys import format_key
 
 from core.actions import ACTIONS, LIVE_ACTIONS, Action, Selection, Subject, always, subjects_of
 from core.actions.guardrails import text_to_type
@@ -13,6 +14,7 @@ from core.actions.live import user_command
 from core.api.objects import Rights, Target
 from core.api.status import LIVE_RUN, ComponentStatus, EnvironmentStatus
 from core.model.schema.guardrails import Guardrails
+from tui.key_names import NO_KEY, is_key, split_keys
 from tui.state.live_targets import target_of
 from tui.state.tree import TreeLine
 
@@ -79,20 +81,24 @@ ALL_ACTIONS: tuple[Action, ...] = (*ACTIONS, *CONSOLE_ACTIONS, *LIVE_ACTIONS)
 KEYED_ACTIONS: tuple[Action, ...] = tuple(action for action in ALL_ACTIONS if action.key is not None)
 """Every action with a default key."""
 
-_SHORT_KEYS = {"delete": "del"}
+_BOTH_KEYS = {"delete": "delete,backspace"}
+"""The key that many laptops label "delete" sends a backspace."""
+
+
+def keys_of(action: Action, keys: Mapping[str, str]) -> list[str]:
+    """Textual's names of the keys of an action: those in `keys`, or the default ones."""
+    chosen = keys.get(f"action.{action.id}") or _BOTH_KEYS.get(action.key or "", action.key) or NO_KEY
+    return [key for key in split_keys(chosen) if is_key(key)]
 
 
 def key_text(action: Action, keys: Mapping[str, str]) -> str:
     """The key of an action, as it is shown: the first of the user's `keys`, or the default; "" if it has none."""
-    chosen = keys.get(f"action.{action.id}", "").partition(",")[0].strip() or action.key or ""
-    return _SHORT_KEYS.get(chosen, chosen)
+    return next(map(format_key, keys_of(action, keys)), "")
 
 
 def is_key_of(action: Action, event: Key, keys: Mapping[str, str]) -> bool:
     """Whether this is a key of an action: one of the user's `keys`, or the default."""
-    chosen = keys.get(f"action.{action.id}")
-    names = [action.key] if chosen is None else [key.strip() for key in chosen.split(",")]
-    return event.key in names or event.character in names
+    return event.key in keys_of(action, keys)
 
 
 SUBJECT_NAMES: dict[Subject, str] = {

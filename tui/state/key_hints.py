@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from types import MappingProxyType
 
+from textual.keys import format_key
+
+from tui.key_names import is_key, split_keys
 from tui.state.console_actions import Offer, key_text
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.text import Line, Span, width_of
@@ -25,14 +28,16 @@ class KeyHint:
     often: bool = True
 
 
-GENERAL: tuple[KeyHint, ...] = (
-    KeyHint(":", "Command", "command"),
-    KeyHint("/", "Filter", "filter"),
-    KeyHint("z", "Maximize", "maximize"),
-    KeyHint("?", "Help", "app.help"),
-    KeyHint("q", "Quit", "leave"),
-)
-"""Keys that are always available."""
+_GENERAL: Mapping[str, KeyHint] = {
+    "app.command": KeyHint(":", "Command", "command"),
+    "tree.filter": KeyHint("/", "Filter", "filter"),
+    "pane.maximize": KeyHint("z", "Maximize", "maximize"),
+    "app.help": KeyHint("?", "Help", "app.help"),
+    "app.leave": KeyHint("q", "Quit", "leave"),
+}
+"""Keys that are always available, by the id of their binding."""
+
+_HIDDEN_TREE = KeyHint("tab", "Contexts", "other_pane(1)")
 
 
 _RANK = {key: rank for rank, key in enumerate(("l", "s", "d", "+", "-", "=", "D", "P", "y", "e", "delete", "F", "r"))}
@@ -49,17 +54,29 @@ def key_hints(
     offered: Iterable[Offer],
     widget_keys: Iterable[tuple[str, str]] = (),
     keys: Mapping[str, str] = MappingProxyType({}),
+    *,
+    tree_hidden: bool = False,
 ) -> list[KeyHint]:
     """All hints: urgent actions, the keys of the focused widget, other actions by importance, general keys.
 
     `keys` are the user's, by the id of their binding.
     """
-    keyed = [(offer.action.key, offer) for offer in offered if offer.action.key is not None]
+    keyed = [(offer.action.key, offer) for offer in offered if offer.action.key and key_text(offer.action, keys)]
     keyed.sort(key=lambda pair: -1 if pair[1].action.id in _MAIN else _RANK.get(pair[0], len(_RANK)))
     hints = [_hint(key, offer, keys) for key, offer in keyed]
     urgent = [hint for (key, _), hint in zip(keyed, hints, strict=True) if key == _URGENT and hint.often]
     others = [hint for hint in hints if hint not in urgent]
-    return [*urgent, *(KeyHint(key, title, "") for key, title in widget_keys), *others, *GENERAL]
+    tree = _with_keys({"pane.next": _HIDDEN_TREE} if tree_hidden else {}, keys)
+    general = _with_keys(
+        {name: hint for name, hint in _GENERAL.items() if not (tree and name == "pane.maximize")}, keys
+    )
+    return [*urgent, *tree, *(KeyHint(key, title, "") for key, title in widget_keys), *others, *general]
+
+
+def _with_keys(hints: Mapping[str, KeyHint], keys: Mapping[str, str]) -> list[KeyHint]:
+    """The hints of bindings that have a key, with the first one."""
+    first = {name: split_keys(keys.get(name) or hint.key)[0] for name, hint in hints.items()}
+    return [replace(hint, key=format_key(first[name])) for name, hint in hints.items() if is_key(first[name])]
 
 
 def _hint(key: str, offer: Offer, keys: Mapping[str, str]) -> KeyHint:

@@ -1,4 +1,4 @@
-"""Lines that the console keeps between sessions: command history and bookmarks."""
+"""Lines that the console keeps between sessions: command history, bookmarks and the like."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ class SavedLines:
         """The lines, none if the file cannot be read."""
         if self._lines is None:
             try:
-                self._lines = self._path().read_text(encoding="utf-8").splitlines()
+                self._lines = self._path().read_text(encoding="utf-8", errors="replace").splitlines()
             except OSError:
                 # The file does not exist yet or is not readable; the console works without it.
                 self._lines = []
@@ -32,7 +32,7 @@ class SavedLines:
         Raises:
             Trouble: the file cannot be written.
         """
-        self._write([*(old for old in self.lines if old != line), line][-_LIMIT:])
+        self.replace([*(old for old in self.lines if old != line), line])
 
     def drop(self, line: str) -> None:
         """Remove a line.
@@ -40,13 +40,18 @@ class SavedLines:
         Raises:
             Trouble: the file cannot be written.
         """
-        self._write([old for old in self.lines if old != line])
+        self.replace([old for old in self.lines if old != line])
 
-    def _write(self, lines: list[str]) -> None:
+    def replace(self, lines: list[str]) -> None:
+        """Replace all lines.
+
+        Raises:
+            Trouble: the file cannot be written.
+        """
         from core.api.local.files import private_directory
         from core.support.errors import Trouble
 
-        self._lines = lines
+        self._lines = lines = lines[-_LIMIT:]
         path = self._path()
         try:
             private_directory(path.parent)

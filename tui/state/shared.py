@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from tui.state.console_actions import Permissions
 from tui.state.contexts import ContextBoard
+from tui.state.namespaces import Namespaces
 from tui.widgets.glyphs import UNICODE, Glyphs
 
 if TYPE_CHECKING:
@@ -26,7 +27,8 @@ class SharedState:
     `clusters` are the running clusters of environments, `contexts` those of kubeconfigs. `kinds` are the kinds of
     objects that they serve, as far as known, `usages` their latest resource usage, and `log_settings` the last used
     display settings of logs. `aliases` are the user's names for commands, `workspaces` lists of commands
-    that open views, `views` the settings of tables, and `keys` the user's keys by the id of their binding.
+    that open views, `views` the settings of tables, and `keys` the keys that differ from the defaults, by the
+    id of their binding: those of the `keymap` and the user's own. `namespaces` are those in which the user works.
     """
 
     glyphs: Glyphs = UNICODE
@@ -42,6 +44,11 @@ class SharedState:
     workspaces: Mapping[str, Sequence[str]] = field(default_factory=dict)
     views: Sequence[ViewSettings] = ()
     keys: Mapping[str, str] = field(default_factory=dict)
+    keymap: str = "default"
+    namespaces: Namespaces = field(init=False)
+
+    def __post_init__(self) -> None:
+        self.namespaces = Namespaces(self.contexts)
 
     @property
     def all_clusters(self) -> Sequence[ClusterRef]:

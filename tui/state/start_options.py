@@ -5,19 +5,18 @@ Parsed before anything else is imported, so that a table opens as quickly as the
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-_NAMES = """
-nodes node no pods pod po deployments deployment dp deployments.apps replicasets replicaset rs replicasets.apps
-replicationcontrollers replicationcontroller rc statefulsets statefulset sts statefulsets.apps daemonsets daemonset ds
-daemonsets.apps jobs job jobs.batch cronjobs cronjob cj cronjobs.batch services service svc endpointslices endpointslice
-endpointslices.discovery.k8s.io ingresses ingress ing ingresses.networking.k8s.io configmaps configmap cm secrets secret
-sec persistentvolumeclaims persistentvolumeclaim pvc namespaces namespace ns events event ev
-"""
-KINDS = frozenset(_NAMES.split())
-"""Words that open a table although they follow no `@CONTEXT`; a test compares them with the kinds that are built in."""
+from core.api.built_in import RESERVED
+
+KINDS = (RESERVED | {"dp", "sec", "releases", "tree"}) - {"deploy", "endpoints"}
+"""Words that open a table by themselves; a test checks that none of them is a command of the command line."""
+
+_WITH_GROUP = re.compile(r"[a-z][a-z0-9-]*(\.[a-z0-9-]+)+(?<!\.yaml)(?<!\.yml)(?<!\.json)(?<!\.toml)")
+"""A kind with its group, unlike the name of a document."""
 
 _OPTIONS: dict[str, str] = {
     "--kubeconfig": "kubeconfig",
@@ -51,8 +50,12 @@ def parse_start_options(arguments: Sequence[str]) -> StartOptions | None:
             options = replace(options, namespace="all")
         elif word.startswith("@") and len(word) > 1 and not options.place:
             options = replace(options, place=word[1:])
-        elif word.lower() in KINDS or (options.place and not word.startswith("-")):
+        elif _is_kind(word.lower()) or (options != StartOptions() and not word.startswith("-")):
             return replace(options, words=(word, *rest))
         else:
             return None
     return options
+
+
+def _is_kind(word: str) -> bool:
+    return word in KINDS or _WITH_GROUP.fullmatch(word) is not None

@@ -20,13 +20,13 @@ _NOTE_PREFIX = "# gondolier: "
 """The prefix of notes in the edited file, which are removed afterwards."""
 
 
-async def edit_text(app: App[None], text: str, name: str, notes: Sequence[str] = ()) -> str:
-    """Open a text in `$VISUAL` or `$EDITOR`, with notes above it; returns the edited text.
+async def edit_text(app: App[None], text: str, name: str, notes: Sequence[str] = (), *, variable: str = "") -> str:
+    """Open a text in the editor of this variable, `$VISUAL` or `$EDITOR`, with notes above it; returns the edited text.
 
     Raises:
         Trouble: the editor does not exist, has no terminal, or does not save valid text.
     """
-    command = _command(os.environ.get("VISUAL") or os.environ.get("EDITOR") or _FALLBACK)
+    command = _command(next((name for name in (variable, "VISUAL") if os.environ.get(name)), "EDITOR"))
     with tempfile.TemporaryDirectory(prefix="gondolier-edit-") as directory:
         path = Path(directory) / name
         path.touch(mode=0o600)
@@ -47,13 +47,12 @@ async def _run_editor(app: App[None], command: Sequence[str], path: Path) -> byt
     return path.read_bytes()
 
 
-def _command(command_line: str) -> list[str]:
+def _command(variable: str) -> list[str]:
+    command_line = os.environ.get(variable) or _FALLBACK
     try:
         return shlex.split(command_line)
     except ValueError:
-        raise _trouble(
-            f"the editor command has an unclosed quote: {command_line}", "correct VISUAL or EDITOR"
-        ) from None
+        raise _trouble(f"the editor command has an unclosed quote: {command_line}", f"correct {variable}") from None
 
 
 def _trouble(message: str, fix: str) -> Exception:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import deque
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from functools import cached_property
 from typing import Any
 
@@ -84,22 +84,27 @@ class OrderedKeysApp(App[None], inherit_bindings=False):
             if isinstance(event, Key) and not (keeps_focus or event.key.isascii() or is_bound(self.screen, event.key)):
                 text = f"{event.character or event.key} is not bound to an action; ? lists the keys"
                 self.screen.post_message(Notice(text, "unknown"))
+            elif isinstance(event, Key) and not keeps_focus:
+                self.explain_key(event.key)
             await super().on_event(event)
+
+    def explain_key(self, key: str) -> None:
+        """Called before a key that is not text is passed on, to say what to press if it does nothing here."""
 
     async def _settle(self) -> None:
         """Wait until the key has bubbled up, its action has ended, and what that began has happened."""
-        screen, end = self.screen, asyncio.get_running_loop().time() + _OPENING_TIMEOUT
+        screens, end = self.screen_stack, asyncio.get_running_loop().time() + _OPENING_TIMEOUT
         await _wait_until_idle()
-        while self._runs_action or (self._is_opening(screen) and asyncio.get_running_loop().time() < end):
+        while self._runs_action or (self._is_opening(screens) and asyncio.get_running_loop().time() < end):
             await asyncio.sleep(_POLL_INTERVAL)
             await _wait_until_idle()
         self._settling = None
         if self._typed:
             self.call_later(self._pass_keys)
 
-    def _is_opening(self, screen: Screen[Any]) -> bool:
+    def _is_opening(self, screens: Sequence[Screen[Any]]) -> bool:
         """Whether something is still being opened; a new screen is what the keys were waiting for."""
-        return self._opening is not None and self._opening.is_pending() and self.is_running and self.screen is screen
+        return self._opening is not None and self._opening.is_pending() and self.is_running and self.screen in screens
 
     def _is_text(self, event: Key) -> bool:
         """Whether the focused widget takes it as text."""

@@ -1,6 +1,7 @@
 """The console's part of `config.toml`, keys and theme, and the user's own themes.
 
 theme = "daylight"
+keymap = "k9s"
 
 [keys]
 "app.command" = "semicolon"
@@ -68,6 +69,7 @@ class Preferences:
     aliases: Mapping[str, str] = field(default_factory=dict)
     workspaces: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     views: tuple[ViewSettings, ...] = ()
+    keymap: str = "default"
 
 
 def config_file(environ: Mapping[str, str] = os.environ) -> Path:
@@ -97,7 +99,7 @@ def read_preferences(path: Path) -> Preferences:
         return Preferences(error=f"{path}: the preferences cannot be read: {error.strerror}")
     except ValueError as error:
         return Preferences(error=f"{path}: the preferences cannot be read: {error}")
-    preferences = _parse(settings, path)
+    preferences = replace(_parse(settings, path), keymap=str(settings.get("keymap", "default")))
     try:
         return replace(preferences, views=parse_views(settings.get("views", {})))
     except ValueError as error:

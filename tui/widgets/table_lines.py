@@ -9,6 +9,7 @@ from textual.binding import Binding, BindingType
 from textual.events import Click, Resize
 from textual.message import Message
 
+from tui.key_names import keyless
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.line_list import LineList
 from tui.widgets.table import Column, Keyed, Table
@@ -24,6 +25,7 @@ class TableLines(LineList):
         Binding("space", "mark", "Mark or unmark", id="table.mark"),
         Binding("M", "mark_range", "Mark from the last mark to here", id="table.mark-range"),
         Binding("asterisk", "mark_all", "Mark or unmark all visible rows", id="table.mark-all"),
+        keyless("unmark", "Unmark all rows", id="table.unmark"),
         Binding("left", "pan(-1)", "Scroll columns left; in a tree: collapse", id="table.left"),
         Binding("right", "pan(1)", "Scroll columns right; in a tree: expand", id="table.right"),
         Binding("less_than_sign,shift+left", "sort(-1)", "Sort by the previous column", id="table.sort-before"),
@@ -187,6 +189,9 @@ class TableLines(LineList):
         self.table.mark(self.table.keys_between(0, len(self.table)))
         self.repaint_changed()
         self.post_message(self.ViewChanged())
+
+    def action_unmark(self) -> None:
+        self.clear_marks()
 
     def clear_marks(self) -> bool:
         """Unmark all rows; returns whether any were marked."""

@@ -70,6 +70,7 @@ class FakeLive:
 
     cluster_list: list[ClusterRef] = field(default_factory=list)
     kind_list: list[Kind] = field(default_factory=list)
+    namespace_list: list[str] = field(default_factory=lambda: ["default", "kube-system"])
     listings: dict[str, FakeListing] = field(default_factory=dict)
     texts: dict[str, str] = field(default_factory=dict)
     answers: dict[tuple[ClusterRef, Right], str | None] = field(default_factory=dict)
@@ -115,7 +116,7 @@ class FakeLive:
 
     async def namespaces(self, cluster: ClusterRef) -> Sequence[str]:
         self._call("namespaces", cluster)
-        return ["default", "kube-system"]
+        return self.namespace_list
 
     @asynccontextmanager
     async def listing(self, query: TableQuery) -> AsyncIterator[FakeListing]:

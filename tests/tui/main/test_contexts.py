@@ -31,13 +31,14 @@ async def test_the_current_context_shows_its_pods_at_first(
         assert driven.selected == ("@prod",)
         assert driven.main.pane.has_focus_within
         assert ("listing", TableQuery((PROD,), "pods")) in kubeconfig.live.calls
-        await driven.until(lambda: "payments" in driven.tree or size[0] == 80)
+        await driven.until(lambda: "payments" in driven.tree)
         assert kubeconfig.contexts.asked == [PROD]
 
 
 async def test_another_context_is_connected_when_it_is_selected(console: Open, kubeconfig: FakeBackend) -> None:
     async with console((160, 45)) as driven:
         await driven.until(lambda: "payments" in driven.tree)
+        await driven.press("tab")
         await driven.select("@test")
         await driven.until(lambda: "no connection" in driven.tree)
         assert kubeconfig.contexts.asked == [PROD, TEST]
@@ -90,7 +91,7 @@ async def test_contexts_are_grouped_as_the_settings_say(console: Open, kubeconfi
         driven.main.refresh_board()
         await driven.until(lambda: "production" in driven.tree and "payments" in driven.tree)
         await driven.select("[production]", "@prod", "payments")
-        await driven.press("colon", *"pods @production", "enter")
+        await driven.press("colon", *"pods all @production", "enter")
         await driven.until(lambda: kubeconfig.live.calls.count(("listing", TableQuery((PROD,), "pods"))) > 1)
         await driven.select("[production]")
         await driven.press("1")

@@ -7,6 +7,7 @@ from textual.binding import Binding
 
 from tests.tui.conftest import Open
 from tests.tui.driving import text_of
+from tui.key_names import is_key
 from tui.main.bindings import MAIN_BINDINGS
 from tui.main.help_screen import HelpScreen
 from tui.main.main_screen import MainScreen
@@ -23,7 +24,8 @@ async def test_help_lists_the_actions_of_the_line_and_all_bindings(console: Open
         text = text_of(driven.app.screen.query_one(LineView))
         for expected in ("On alpha, cluster", "Add a worker", "(K)", "no run in progress", "Filter the tree", "Quit"):
             assert expected in text
-        ids = {binding.id for binding in MAIN_BINDINGS if isinstance(binding, Binding) and "act(" not in binding.action}
+        keyed = [binding for binding in MAIN_BINDINGS if isinstance(binding, Binding) and is_key(binding.key)]
+        ids = {binding.id for binding in keyed if "act(" not in binding.action}
         assert "tree.filter" in ids
         assert ids <= set(text.split())
         await driven.press("escape")

@@ -22,6 +22,11 @@ from tui.state.start_options import KINDS, StartOptions, parse_start_options
         ("--kubeconfig k --namespace shop", StartOptions(kubeconfig="k", namespace="shop")),
         ("@prod/payments certificates", StartOptions(place="prod/payments", words=("certificates",))),
         ("@prod", StartOptions(place="prod")),
+        ("releases", StartOptions(words=("releases",))),
+        ("hpa shop", StartOptions(words=("hpa", "shop"))),
+        ("nodes.storage.example", StartOptions(words=("nodes.storage.example",))),
+        ("-A certificates", StartOptions(namespace="all", words=("certificates",))),
+        ("lab.yaml", None),
         ("status lab", None),
         ("--help", None),
         ("-n", None),
@@ -40,7 +45,7 @@ def test_every_built_in_kind_is_a_word_unless_it_is_a_command() -> None:
         for kind in (*(typed.kind for typed in TYPED), *UNTYPED)
         for name in {kind.id, *(name for name in kind.names if "." not in name)}
     }
-    assert kind_names - set(main.commands) == KINDS
+    assert [name for name in kind_names - set(main.commands) if parse_start_options([name]) is None] == []
     assert not KINDS & set(main.commands)
 
 

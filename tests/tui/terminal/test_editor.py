@@ -55,5 +55,5 @@ async def test_an_emptied_text_is_returned_as_empty(editor: Path) -> None:
 
 async def test_an_editor_command_with_an_unclosed_quote_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("VISUAL", "vi 'lab")
-    with pytest.raises(Trouble, match="correct VISUAL or EDITOR"):
+    with pytest.raises(Trouble, match="correct VISUAL"):
         await edit_text(APP, "", "lab.yaml")

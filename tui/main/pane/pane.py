@@ -115,10 +115,22 @@ class Pane(Stack):
 
     async def on_tab_line_tab_clicked(self, event: TabLine.TabClicked) -> None:
         event.stop()
+        if event.is_namespace:
+            await self.content.run_action(f"favourite({event.number})")
+            return
         # Like its key, because another view may replace the tab.
         await self.run_action(f"screen.tab('{TABS[event.number]}')")
         if self.tab == TABS[event.number]:
             self.focus_content()
+
+    def show_digits(self) -> None:
+        """Show the favourite namespaces instead of the tabs while the digits choose them."""
+        view, namespaces = self.view, None
+        if view is not None and self.has_focus_within and self._shared.keys.get("objects.namespace-1") == "1":
+            favourites = self._shared.namespaces.favourites(view.query.clusters[0])
+            choices = [(), *((name,) for name in favourites)]
+            namespaces = favourites, choices.index(view.query.namespaces) if view.query.namespaces in choices else None
+        self.query_one(TabLine).show_namespaces(namespaces)
 
     # Live objects
 

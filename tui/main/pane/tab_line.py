@@ -26,12 +26,20 @@ class TabLine(StripLine):
         """A title was clicked."""
 
         number: int
+        is_namespace: bool = False
 
     def __init__(self, titles: Sequence[str], glyphs: Glyphs, *, id: str | None = None) -> None:
         super().__init__(glyphs, id=id)
         self._titles = titles
         self._active = 0
         self._shown: dict[int, Line] = {}
+        self._namespaces: tuple[Sequence[str], int | None] | None = None
+
+    def show_namespaces(self, namespaces: tuple[Sequence[str], int | None] | None) -> None:
+        """Show favourite namespaces and the digit of the current one while digits choose them; None shows the tabs."""
+        if namespaces != self._namespaces:
+            self._namespaces = namespaces
+            self.show(self._build_lines)
 
     def show_tabs(self, active: int) -> None:
         """Mark the tab with this number (from 0) as open."""
@@ -46,14 +54,21 @@ class TabLine(StripLine):
 
     def _build_lines(self, width: int) -> list[Line]:
         """Two blanks separate the titles; if they do not fit, all titles except the open one are shortened."""
-        longest = max(map(len, self._titles))
+        active: int | None = self._active
+        titles, first = self._titles, 1
+        if self._namespaces is not None:
+            titles, active, first = ("all", *self._namespaces[0]), self._namespaces[1], 0
+        longest = max(map(len, titles))
         tries = [(2, longest), (1, longest), *((0, letters) for letters in range(longest, _MIN_TITLE - 1, -1)), (0, 0)]
         for gap, letters in tries:
-            self._shown = {number: self._title(number, letters, gap) for number in range(len(self._titles))}
+            self._shown = {
+                number: self._title(number + first, title, letters, gap, active=number == active)
+                for number, title in enumerate(titles)
+            }
             if sum(map(width_of, self._shown.values())) - gap <= width:
                 break
         else:
-            self._shown = {self._active: (*self._title(self._active, 0, 0), Span(self.glyphs.ellipsis, "dim"))}
+            self._shown = {active or 0: (*self._shown[active or 0], Span(self.glyphs.ellipsis, "dim"))}
         return [tuple(span for title in self._shown.values() for span in title)]
 
     def on_click(self, event: Click) -> None:
@@ -61,12 +76,12 @@ class TabLine(StripLine):
         for number, title in self._shown.items():
             x -= width_of(title)
             if x < 0:
-                self.post_message(self.TabClicked(number))
+                self.post_message(self.TabClicked(number, is_namespace=self._namespaces is not None))
                 return
 
-    def _title(self, number: int, letters: int, gap: int) -> Line:
-        title, blanks = self._titles[number], Span(" " * gap)
-        if number == self._active:
-            return (Span(f"{number + 1}", "key"), Span(f"[{title}]", "title"), blanks)
+    def _title(self, digit: int, title: str, letters: int, gap: int, *, active: bool) -> Line:
+        blanks = Span(" " * gap)
+        if active:
+            return (Span(f"{digit}", "key"), Span(f"[{title}]", "title"), blanks)
         title = truncate(title, min(len(title), letters), self.glyphs.ellipsis)
-        return (Span(f"{number + 1}", "dim"), Span(f" {title} ", "dim"), blanks)
+        return (Span(f"{digit}", "dim"), Span(f" {title} ", "dim"), blanks)
