@@ -6,18 +6,22 @@ and for everything that the action removes with them, which counts as deleted.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Sequence
 from typing import Protocol
 
 from core.actions.selection import Selection
 from core.api.objects import ClusterRef, Target
-from core.model.schema.guardrails import Guardrail, Guardrails, matches
+from core.model.schema.guardrails import READ_ONLY, Guardrail, Guardrails, matches
 
 _SENSITIVE = frozenset({"shell", "attach", "forward", "copy-from", "reveal", "command"})
 """Actions that change nothing by themselves, and can nevertheless be guarded."""
 
 _DELETING = frozenset({"recreate", "recreate-pod", "uninstall", "command"})
 """Actions that delete their own target, so that a rule about `delete` applies to them."""
+
+_NOT_PRODUCTION = re.compile(r"(?<![a-z])non[-_.]?prod", re.IGNORECASE)
+"""The word that the pattern for production does not find in a name."""
 
 
 class GuardedAction(Protocol):
@@ -35,8 +39,8 @@ class GuardedAction(Protocol):
 
 def is_read_only(context: str, patterns: Iterable[str]) -> bool:
     """Whether nothing may be changed in a kubeconfig's context, by the patterns of the setting `read_only`."""
-    globs = tuple(patterns)
-    return bool(globs) and matches(globs, [context])
+    without_negations = _NOT_PRODUCTION.sub("", context)
+    return any(matches([pattern], [without_negations if pattern in READ_ONLY else context]) for pattern in patterns)
 
 
 def is_guarded(action: GuardedAction) -> bool:

@@ -102,6 +102,13 @@ def test_contexts_of_production_are_read_only_by_default() -> None:
     assert not is_read_only("prod", ())
 
 
+def test_nonprod_is_not_production() -> None:
+    names = ["nonprod", "eu-Non-Prod-1", "non_production", "nonprod/prod", "canon-prod", "preprod"]
+    assert [name for name in names if is_read_only(name, READ_ONLY)] == ["nonprod/prod", "canon-prod", "preprod"]
+    assert is_read_only("nonprod", ["*"])
+    assert is_read_only("nonprod", ["*prod*", "*nonprod*"])
+
+
 WRONG = {
     "guardrails = 3": r"guardrails must be tables: begin each rule with \[\[guardrails\]\]",
     "[[guardrails]]\ncluster = 'a'": r"guardrails\[1\].cluster is unknown; allowed: clusters",
