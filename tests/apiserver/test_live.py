@@ -21,7 +21,7 @@ from core.kube.client.errors import Conflict
 from core.kube.describe.describing import describe
 from core.kube.listings.listing import Listing
 from core.kube.metrics import watch_usage
-from core.kube.objects.discovery import Kinds, discover
+from core.kube.objects.discovery import Kinds, discover, serves
 from core.kube.objects.editing import read_yaml, replace_yaml
 from core.kube.objects.relations import owners, used_by
 from core.kube.operations import rollout
@@ -29,7 +29,7 @@ from core.kube.operations.scale import scale
 from core.kube.tables.kinds import CONFIG_MAP, DEPLOYMENT, POD, SECRET, TYPED, TypedKind, typed_kind
 from core.kube.trees.listing import TreeListing
 from core.store.store import Store
-from core.support.errors import Refusal
+from core.support.errors import Refusal, Trouble
 from tests.apiserver.servers import REAL
 from tests.simulator.live.parity import differences
 from tests.simulator.live.world import DOCUMENT, SingleConnection
@@ -417,3 +417,65 @@ async def test_a_tree_shows_what_the_user_may_see(cluster: Cluster, stranger: Cl
 def _lines(listing: Listing) -> list[Any]:
     rows: list[Any] = list(listing.rows.values())
     return sorted(rows, key=lambda row: row.place)
+
+
+@pytest.mark.parametrize("cause", ["good", ""])
+async def test_a_roll_back_restores_the_change_cause(cluster: Cluster, cause: str) -> None:
+    web = await _deploy(cluster, f"caused{cause}", replicas=0)
+    path = paths.item("apps/v1", "deployments", "default", web.name)
+
+    async def has_causes(*expected: tuple[int, str]) -> bool:
+        return (
+            tuple((revision.number, revision.cause) for revision in await rollout.revisions(cluster, web)) == expected
+        )
+
+    await cluster.patch(path, {"metadata": {"annotations": {"kubernetes.io/change-cause": cause or None}}})
+    await _eventually(lambda: has_causes((1, cause)))
+    bad = {"template": {"metadata": {"annotations": {"version": "bad"}}}}
+    await cluster.patch(path, {"metadata": {"annotations": {"kubernetes.io/change-cause": "bad"}}, "spec": bad})
+    await _eventually(lambda: has_causes((1, cause), (2, "bad")))
+    await rollout.undo(cluster, web)
+    await _eventually(lambda: has_causes((2, "bad"), (3, cause)))
+
+
+async def test_columns_of_a_custom_kind_may_repeat_a_name(cluster: Cluster) -> None:
+    fields = {"a": "Name", "b": "Size", "c": "Size", "d": "Namespace"}
+    columns = [{"name": title, "type": "string", "jsonPath": f".spec.{field}"} for field, title in fields.items()]
+    schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
+    version = {"name": "v1", "served": True, "storage": True, "schema": schema, "additionalPrinterColumns": columns}
+    names = {"plural": "disks", "kind": "Disk"}
+    spec = {"group": "columns.example", "scope": "Cluster", "names": names, "versions": [version]}
+    definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+    await cluster.create(definitions, {"metadata": {"name": "disks.columns.example"}, "spec": spec})
+    await _eventually(lambda: serves(cluster, "disks", "columns.example/v1"))
+    disk = {"apiVersion": "columns.example/v1", "kind": "Disk", "metadata": {"name": "first"}}
+    await cluster.create("/apis/columns.example/v1/disks", {**disk, "spec": {field: field for field in fields}})
+    listing = _listing(cluster, Kind("Disk", "disks", "columns.example/v1", namespaced=False))
+    async with listing.running():
+        await _until(listing, lambda: bool(listing.rows) and listing.sources[0].synced)
+    (row,) = listing.rows.values()
+    cells = {column.title: column.text(row, 0) for column in listing.shape.columns[:-1]}
+    assert cells == {"NAME": "first", "NAME-2": "a", "SIZE": "b", "SIZE-2": "c", "NAMESPACE-2": "d"}
+
+
+async def test_a_kind_of_an_unavailable_api_is_not_called_unknown(cluster: Cluster) -> None:
+    services = "/apis/apiregistration.k8s.io/v1/apiservices"
+    backend = {"service": {"namespace": "default", "name": "absent"}, "insecureSkipTLSVerify": True}
+    spec = {"group": "away.example", "version": "v1", "groupPriorityMinimum": 100, "versionPriority": 100, **backend}
+    await cluster.create(services, {"metadata": {"name": "v1.away.example"}, "spec": spec})
+
+    async def is_listed() -> bool:
+        return "away.example" in [group["name"] for group in (await cluster.get("/apis") or {})["groups"]]
+
+    async def is_gone() -> bool:
+        return not await is_listed()
+
+    try:
+        await _eventually(is_listed)
+        with pytest.raises(Trouble, match=r"the API away\.example/v1, which would serve pods\.away\.example, is un"):
+            await Kinds(cluster).find("pods.away.example")
+        with pytest.raises(Refusal, match=r"no kind gadgets, unless in an unavailable API \(away\.example/v1\)"):
+            await Kinds(cluster).find("gadgets")
+    finally:
+        await cluster.delete(f"{services}/v1.away.example")
+        await _eventually(is_gone)

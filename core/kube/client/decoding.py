@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Sequence
 from typing import Any, Generic, Protocol, TypeVar
 
@@ -185,9 +186,21 @@ class TableRows:
 
     def _rows(self, table: _Table) -> list[ServerRow]:
         if table.column_definitions:
-            self.columns = table.column_definitions
+            self.columns = _with_unique_names(table.column_definitions)
             self._places = {column.name: index for index, column in enumerate(self.columns)}
         return [ServerRow(row.object.metadata, row.cells, self._places) for row in table.rows or ()]
+
+
+def _with_unique_names(columns: Sequence[ColumnDefinition]) -> tuple[ColumnDefinition, ...]:
+    """Number the columns whose name is taken, as a custom kind's may be; "Namespace" is that of the object itself."""
+    counts = Counter(["namespace"])
+    unique = []
+    for column in columns:
+        counts[name := column.name.lower()] += 1
+        unique.append(
+            msgspec.structs.replace(column, name=f"{column.name}-{counts[name]}") if counts[name] > 1 else column
+        )
+    return tuple(unique)
 
 
 def decode(body: bytes | msgspec.Raw, row: type[T]) -> T:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 import msgspec
 
@@ -52,6 +52,7 @@ class Kinds:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self._cached: tuple[Kind, ...] | None = None
+        self._unavailable: Mapping[str, Trouble] = {}
         self._discovering = asyncio.Lock()
 
     async def all(self) -> Sequence[Kind]:
@@ -62,7 +63,7 @@ class Kinds:
         """
         async with self._discovering:
             if self._cached is None:
-                self._cached = await discover(self._cluster)
+                self._cached, self._unavailable = await _discover(self._cluster)
             return self._cached
 
     async def find(self, name: str) -> Kind:
@@ -70,6 +71,7 @@ class Kinds:
 
         Raises:
             UnknownName: the cluster does not serve this kind.
+            Trouble: the API of its group is unavailable.
         """
         if (built_in := known_kind(name)) is not None:
             return built_in
@@ -78,9 +80,18 @@ class Kinds:
                 self._cached = None
             if (kind := match_kind(name, await self.all())) is not None:
                 return kind
-        raise UnknownName(
-            f"the cluster has no kind {name}", where=self._cluster.name, fix=_hint(name, await self.all())
-        )
+        raise self._missing(name, await self.all())
+
+    def _missing(self, name: str, kinds: Sequence[Kind]) -> Trouble:
+        """Why a kind was not found; nobody knows the kinds of an API that is unavailable."""
+        where = self._cluster.name
+        for version in self._unavailable:
+            group, _, number = version.partition("/")
+            if name.lower().partition(".")[2] == group:
+                fix = f"`:apiservices` or `kubectl describe apiservice {number}.{group}` shows why"
+                return Trouble(f"the API {version}, which would serve {name}, is unavailable", where=where, fix=fix)
+        unknown = f", unless in an unavailable API ({', '.join(self._unavailable)})" if self._unavailable else ""
+        return UnknownName(f"the cluster has no kind {name}{unknown}", where=where, fix=_hint(name, kinds))
 
 
 def match_kind(name: str, kinds: Iterable[Kind]) -> Kind | None:
@@ -102,18 +113,28 @@ async def discover(cluster: Cluster, *, complete: bool = False) -> tuple[Kind, .
     Each kind has the preferred version of its group, or the next one that serves it (as client-go's
     ServerPreferredResources), because a group may serve some kinds only in another version.
     """
+    kinds, unavailable = await _discover(cluster)
+    if complete and unavailable:
+        raise next(iter(unavailable.values()))
+    return kinds
+
+
+async def _discover(cluster: Cluster) -> tuple[tuple[Kind, ...], Mapping[str, Trouble]]:
+    """The kinds, and the errors of the versions that are unavailable."""
     groups = await cluster.read("/apis", _Groups)
     listed = (groups.groups if groups else None) or ()
     versions = ["v1", *(version for group in listed for version in group.by_preference)]
     results = await asyncio.gather(*(_resources(cluster, version) for version in versions), return_exceptions=True)
     kinds: dict[str, Kind] = {}
-    for result in results:
-        if isinstance(result, BaseException):
-            if complete or not isinstance(result, Trouble) or result is results[0]:
-                raise result
+    unavailable: dict[str, Trouble] = {}
+    for version, result in zip(versions, results, strict=True):
+        if isinstance(result, Trouble) and version != "v1":
+            unavailable[version] = result
+        elif isinstance(result, BaseException):
+            raise result
         else:
             kinds = {kind.id: kind for kind in result} | kinds
-    return tuple(sorted(kinds.values(), key=lambda kind: (kind.resource, kind.group)))
+    return tuple(sorted(kinds.values(), key=lambda kind: (kind.resource, kind.group))), unavailable
 
 
 async def serves(cluster: Cluster, resource: str, version: str) -> bool:

@@ -76,8 +76,19 @@ async def undo(cluster: Cluster, target: Target, number: int = 0) -> Revision:
     if chosen.number == history[-1].number:
         raise Refusal(f"revision {chosen.number} of {target} is already the current one", where=cluster.name)
     change = {"op": "replace", "path": "/spec/template", "value": dict(chosen.template)}
-    await cluster.patch_json(path_of(target), [change], uid=target.uid)
+    await cluster.patch_json(path_of(target), [change, *await _cause_changes(cluster, target, chosen)], uid=target.uid)
     return chosen
+
+
+async def _cause_changes(cluster: Cluster, target: Target, chosen: Revision) -> list[Object]:
+    """Restore a Deployment's change cause, because its controller copies the present one to the revision."""
+    if target.kind.built_in != "Deployment":
+        return []
+    path = f"/metadata/annotations/{_CAUSE.replace('/', '~1')}"
+    if chosen.cause:
+        return [{"op": "add", "path": path, "value": chosen.cause}]
+    annotations = (await read_object(cluster, target))["metadata"].get("annotations", {})
+    return [{"op": "remove", "path": path}] if _CAUSE in annotations else []
 
 
 async def status_lines(cluster: Cluster, target: Target) -> list[str]:

@@ -55,7 +55,7 @@ def merged_columns(tables: Iterable[Sequence[ColumnDefinition]]) -> Sequence[Col
 
 
 def _is_in_metadata(definition: ColumnDefinition) -> bool:
-    return definition.format == "name" or definition.name in ("Name", "Age")
+    return definition.format == "name" or definition.name.lower() in ("name", "age")
 
 
 def _column(definition: ColumnDefinition) -> Column:
