@@ -183,21 +183,19 @@ class GondolierApp(OrderedKeysApp, inherit_bindings=False):
         self._show_errors(await asyncio.to_thread(find_path_errors, self._preferences.views))
 
     async def _bind_commands(self) -> None:
-        """Bind the user's own commands to keys that are free, in the background because this imports every module."""
+        """Bind the user's own commands, in the background because this imports every module."""
         import asyncio
 
-        from tui.keymap import bindings, find_taken_keys, with_keys
+        from tui.actions.command_keys import check_commands
+        from tui.keymap import bindings, with_keys
         from tui.objects.object_lines import ObjectLines
         from tui.objects.objects_tab import ObjectsTab
 
-        commands = self._preferences.commands
         all_bindings = with_keys(await asyncio.to_thread(bindings), self.shared.keys)
         active = (type(self), MainScreen, ObjectsTab, ObjectLines)
-        conflicts = find_taken_keys({command.key: command.title for command in commands}, all_bindings, active)
-        for command in commands:
-            if command.key not in conflicts:
-                self.main.actions.bind_command(command)
-        self._show_errors(conflicts.values())
+        keys, errors = check_commands(self._preferences.commands, all_bindings, active)
+        self.main.actions.bind_commands(keys)
+        self._show_errors(errors)
 
     def _reload_themes(self) -> None:
         """Load changed user themes and apply the active one again."""
@@ -246,7 +244,9 @@ class GondolierApp(OrderedKeysApp, inherit_bindings=False):
         offered, selected = (
             (self.main.actions.offers, self.main.selection_title) if self.screen is self.main else ([], "")
         )
-        self.push_screen(HelpScreen(self.shared, offered, selected, sections_of(self.screen, self.shared.keys)))
+        own = self.main.actions.command_rows if self.screen is self.main else []
+        sections = [*([("Your commands", own)] if own else []), *sections_of(self.screen, self.shared.keys)]
+        self.push_screen(HelpScreen(self.shared, offered, selected, sections))
 
     async def action_leave(self) -> None:
         self.main.action_leave()

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import json
 import time
 from collections.abc import AsyncGenerator, AsyncIterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, aclosing, asynccontextmanager
 from dataclasses import replace
+from pathlib import Path
 
 from core.actions import action
 from core.actions.live import user_command
@@ -193,6 +195,7 @@ class Live(LiveTables):
                 "KUBECONFIG": str(path),
                 "CONTEXT": ref.context or ref.cluster,
                 "CLUSTER": str(ref),
+                **_names_in(path),
                 "KIND": target.kind.id,
                 "RESOURCE_NAME": _resource_name(target.kind, command),
                 "RESOURCE_GROUP": target.kind.group,
@@ -220,6 +223,12 @@ def _scaling(base: str, edited: str) -> Arguments:
     """The arguments of `scale` that an edit amounts to; none if it leaves the number of replicas."""
     replicas = declared_replicas(edited)
     return {"replicas": replicas} if isinstance(replicas, int) and replicas != declared_replicas(base) else {}
+
+
+def _names_in(kubeconfig: Path) -> dict[str, str]:
+    """What a kubeconfig with one context, which is JSON, calls its cluster and its user."""
+    context = json.loads(kubeconfig.read_bytes())["contexts"][0]["context"]
+    return {"KUBE_CLUSTER": context["cluster"], "KUBE_USER": context["user"]}
 
 
 def _resource_name(kind: Kind, command: str) -> str:

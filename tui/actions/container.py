@@ -20,12 +20,15 @@ async def choose_container(screen: MainView, offer: Offer) -> Offer | None:
 
     Returns None if the user cancels, and the same offer if it does not need a container.
     """
-    if (
-        not any(need.subresource in _CONTAINER_SUBRESOURCES for need in offer.action.needs)
-        or offer.selection.objects[0].container
-    ):
-        return offer
+    needs_one = any(need.subresource in _CONTAINER_SUBRESOURCES for need in offer.action.needs)
+    return await with_container(screen, offer) if needs_one else offer
+
+
+async def with_container(screen: MainView, offer: Offer) -> Offer | None:
+    """The offer with a container of its pod; None if the user cancels the choice."""
     target = offer.selection.objects[0]
+    if target.container:
+        return offer
     names = await screen.shared.backend().live.containers(target)
     chosen: list[str] | None = [names[0]]
     if len(names) > 1:

@@ -65,7 +65,7 @@ def key_rows(node: DOMNode, changed: Mapping[str, str]) -> Rows:
     effective.apply_keymap({name: ",".join(split_keys(own)) for name, own in changed.items() if name not in MAIN_IDS})
     for bindings in effective.key_to_bindings.values():
         for binding in bindings:
-            if not binding.action.startswith("act(") and is_key(binding.key):
+            if not binding.action.startswith(("act(", "user_command(")) and is_key(binding.key):
                 keys = rows.setdefault((binding.description, binding.id or ""), [])
                 keys.append(node.app.get_key_display(binding))
     return [(" ".join(dict.fromkeys(keys)), description, name) for (description, name), keys in rows.items()]

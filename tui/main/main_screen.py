@@ -164,7 +164,7 @@ class MainScreen(BaseScreen, inherit_bindings=False):
         self.query_one(HeaderLine).show(lambda width: [about(self.board, line, width, shared.glyphs)])
         pane_keys = self.pane.keys if self.pane.has_focus_within else ()
         hints = key_hints(self.actions.offers, pane_keys, shared.keys, tree_hidden=self.panes.hides_tree)
-        self.query_one(KeyLine).show_hints(hints)
+        self.query_one(KeyLine).show_hints(self.actions.with_command_hints(hints))
         self.pane.show_digits()
 
     def on_screen_resume(self) -> None:
@@ -240,6 +240,8 @@ class MainScreen(BaseScreen, inherit_bindings=False):
     # Keys
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        if action == "user_command":
+            return self.actions.handles_command_key(str(parameters[0]))
         by_key = action == "act" and len(parameters) == 2 and self.is_mounted
         return self.actions.handles_key(str(parameters[0]), str(parameters[1])) if by_key else True
 
@@ -258,8 +260,8 @@ class MainScreen(BaseScreen, inherit_bindings=False):
     def action_dismiss_notice(self) -> None:
         self.query_one(NoticeLine).dismiss()
 
-    def action_user_command(self, title: str) -> None:
-        self.actions.run_command(title)
+    def action_user_command(self, key: str) -> None:
+        self.actions.press_command_key(key)
 
     async def action_command(self, text: str = "") -> None:
         await self.prompt.ask(text)

@@ -61,6 +61,9 @@ class ActionsProvider(Provider):
             if offer.refusal is None:
                 run = partial(screen.action_act, offer.action.id)
                 yield _Entry(f"{offer.action.title}: {offer.target}", run, _command(screen, offer), offer.action.id)
+        for command in screen.actions.commands:
+            line = (command.view or command.run).partition("\n")[0]
+            yield _Entry(command.title, partial(screen.actions.run_command, command), line, "command")
         for verb, title in COMMANDS.items():
             yield _Entry(f"{title[0].upper()}{title[1:]}", partial(_run, screen, verb), f":{verb}", verb)
 

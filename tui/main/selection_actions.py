@@ -10,6 +10,7 @@ from textual.binding import Binding
 from textual.keys import format_key
 
 from core.actions import Action
+from tui.key_names import key_name
 from tui.main.base_screen import BaseScreen
 from tui.main.command_prompt import CommandPrompt
 from tui.state.console_actions import (
@@ -22,6 +23,7 @@ from tui.state.console_actions import (
     offers,
     offers_on,
 )
+from tui.state.key_hints import KeyHint
 from tui.state.keymaps import k9s_hint
 from tui.state.shared import describe_error
 from tui.textual_internals import bindings_of
@@ -29,7 +31,9 @@ from tui.widgets.background_work import start_opening, start_worker
 from tui.widgets.messages import Notice
 
 if TYPE_CHECKING:
-    from tui.themes.preferences import UserCommand
+    from core.api.objects import Target
+    from tui.actions.command_keys import CommandKeys
+    from tui.themes.command_settings import UserCommand
 
 
 class SelectionActions:
@@ -38,7 +42,7 @@ class SelectionActions:
     def __init__(self, screen: BaseScreen, prompt: CommandPrompt) -> None:
         self._screen = screen
         self._prompt = prompt
-        self._commands: dict[str, UserCommand] = {}
+        self._command_keys: CommandKeys | None = None
 
     # Offers
 
@@ -110,18 +114,73 @@ class SelectionActions:
         except Exception as error:
             self._screen.show_notice(Notice(f"{offer.action.title}: {describe_error(error)}"))
 
-    def bind_command(self, command: UserCommand) -> None:
-        """Bind a user-defined command to its key."""
-        self._commands[command.title] = command
-        bindings_of(self._screen).bind(command.key, f"user_command({command.title!r})", command.title)
+    # The user's own commands
 
-    def run_command(self, title: str) -> None:
+    def bind_commands(self, keys: CommandKeys) -> None:
+        """Bind their keys before all others; `handles_command_key` leaves a key to the console where it has a use."""
+        self._command_keys = keys
+        for key in {key_name(command.key) for command in keys.commands}:
+            binding = Binding(key, f"user_command({key!r})", priority=True)
+            bindings_of(self._screen).key_to_bindings.setdefault(key, []).insert(0, binding)
+        self._screen.offers_changed()
+
+    @property
+    def _target(self) -> Target | None:
+        return next(iter(self._screen.chosen or ()), None)
+
+    @property
+    def commands(self) -> list[UserCommand]:
+        """The commands for the selection, also those whose keys do something else there."""
+        return self._command_keys.available(self._target) if self._command_keys else []
+
+    @property
+    def keyed_commands(self) -> dict[str, UserCommand]:
+        """The command that each key runs on the selection."""
+        if self._command_keys is None:
+            return {}
+        offered_keys = {key for offer in self.offers for key in keys_of(offer.action, self._screen.shared.keys)}
+        return self._command_keys.by_key(self._target, offered_keys)
+
+    @property
+    def command_rows(self) -> list[tuple[str, str, str]]:
+        """The commands for the selection as rows of the help."""
+        keys = {id(command): format_key(key) for key, command in self.keyed_commands.items()}
+        return [(keys.get(id(command), "ctrl+p"), command.title, "") for command in self.commands]
+
+    def with_command_hints(self, hints: Sequence[KeyHint]) -> list[KeyHint]:
+        """The hints of the key line, with those of commands instead of what they override."""
+        own = [
+            KeyHint(format_key(key), command.title, f"user_command({key!r})")
+            for key, command in self.keyed_commands.items()
+        ]
+        overridden = {*self.keyed_commands, *(hint.key for hint in own)}
+        kept = [hint for hint in hints if hint.key not in overridden]
+        # Help and quit stay last.
+        return [*kept[:-2], *own, *kept[-2:]]
+
+    def handles_command_key(self, key: str) -> bool:
+        """Whether a key runs a command, or has no other use; never while text is typed."""
+        focused = self._screen.focused
+        if self._command_keys is None or (focused is not None and focused.check_consume_key("a", "a")):
+            return False
+        return key in self.keyed_commands or key not in self._command_keys.bound
+
+    def press_command_key(self, key: str) -> None:
+        """Run the command of a key, or say what it is for."""
+        if command := self.keyed_commands.get(key):
+            self.run_command(command)
+        elif self._command_keys is not None:
+            self._screen.show_notice(Notice(self._command_keys.explanation(key, self._target), "unknown"))
+
+    def run_command(self, command: UserCommand) -> None:
         """Run a user-defined command on the selected object."""
-        command = self._commands[title]
+        from tui.actions.user_commands import view_for
+
         if command.view:
-            self._prompt.run(command.view)
+            self._prompt.run(view_for(command, self._target))
         else:
-            start_worker(self._screen, partial(self._run_command, command), "actions", exclusive=False)
+            start = start_opening if command.inputs or command.confirm else start_worker
+            start(self._screen, partial(self._run_command, command), "actions", exclusive=False)
 
     async def _run_command(self, command: UserCommand) -> None:
         from tui.actions.user_commands import run_user_command

@@ -12,12 +12,6 @@ production = ["*prod*"]
 
 [aliases]
 pp = "pods -n payments"
-
-[[commands]]
-key = "f9"
-title = "Stern"
-kinds = ["pods"]
-run = "stern -n $NAMESPACE $NAME"
 """
 
 from __future__ import annotations
@@ -30,28 +24,11 @@ from pathlib import Path
 from typing import Any
 
 from core.model.parsing.toml import parse_toml
+from tui.themes.command_settings import UserCommand, parse_commands
 from tui.themes.view_settings import ViewSettings, parse_views
 
 VARIABLE = "GONDOLIER_CONFIG"
 """Names the file if it is not in the user's configuration directory; also used by `core.store.settings`."""
-
-
-@dataclass(frozen=True, slots=True)
-class UserCommand:
-    """A user-defined command on a key, for objects of these kinds or of all, or a `:` command (`view`).
-
-    `run` is a line for the shell; with `page`, its output is shown on a page instead of in the terminal. `confirm`
-    asks before it runs; a `dangerous` one counts as a deletion for read-only mode and guardrails.
-    """
-
-    key: str
-    title: str
-    run: str = ""
-    view: str = ""
-    kinds: tuple[str, ...] = ()
-    page: bool = False
-    confirm: bool = False
-    dangerous: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,28 +98,12 @@ def _parse(settings: Mapping[str, Any], path: Path) -> Preferences:
         text = f'{path}: workspaces must map a name to commands, such as ["pods shop", "tree deployments shop"]'
         return Preferences(theme, keys, text, named)
     views = {name: tuple(commands) for name, commands in spaces.items()}
-    try:
-        aliases = {name: str(command) for name, command in dict(settings.get("aliases", {})).items()}
-        return Preferences(theme, keys, "", named, _commands(settings.get("commands", [])), aliases, views)
-    except (TypeError, ValueError):
-        text = (
-            f'{path}: each of commands needs key, title and run or view, all of them text, such as run = "stern $NAME"'
-            "; confirm and dangerous are true or false"
-        )
-        return Preferences(theme, keys, text, named)
-
-
-def _commands(entries: object) -> tuple[UserCommand, ...]:
-    if not isinstance(entries, list):
-        raise ValueError("not a list")
-    commands = tuple(UserCommand(**{**entry, "kinds": tuple(entry.get("kinds", ()))}) for entry in entries)
-    texts = [text for command in commands for text in (command.key, command.title, *command.kinds)]
-    texts += [command.run or command.view for command in commands]
-    if not all(isinstance(text, str) and text for text in texts):
-        raise ValueError("not text")
-    if not all(isinstance(flag, bool) for command in commands for flag in (command.confirm, command.dangerous)):
-        raise ValueError("not true or false")
-    return commands
+    aliases = settings.get("aliases", {})
+    if not isinstance(aliases, dict):
+        return Preferences(theme, keys, f'{path}: aliases must map a name to a command, such as pp = "pods"', named)
+    commands, errors = parse_commands(settings.get("commands", []))
+    error = f"{path}: {'; '.join(errors)}" if errors else ""
+    return Preferences(theme, keys, error, named, commands, {name: str(to) for name, to in aliases.items()}, views)
 
 
 def _is_list_of_text(setting: object) -> bool:

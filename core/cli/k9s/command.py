@@ -1,117 +1,98 @@
-"""`gondolier k9s`: prints the user's k9s aliases, hotkeys and plug-ins as settings."""
+"""`gondolier k9s`: prints the user's configuration of k9s as settings, or merges it into them."""
 
 from __future__ import annotations
 
 import os
-import re
 import sys
-from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING
 
 import click
 
-from core.cli.k9s.scripts import command_line
 from core.cli.output import print_data, say
-from core.cli.running import FAILED, stop
+from core.cli.running import FAILED, json_option, print_json, stop
+from core.support.errors import Trouble
 
-_OTHERS = re.compile(r"\$\{?(COL-|FILTER\b|USER\b|GROUPS\b|POD\b)")
-_SHIFTED = dict(zip("1234567890", "!@#$%^&*()", strict=True))
-"""What Shift and a digit type on a US keyboard, which is what k9s means by them."""
-
-Entry = Mapping[str, Any]
+if TYPE_CHECKING:
+    from core.cli.k9s.conversion import Conversion
+    from core.cli.k9s.merging import Merge
 
 
 @click.command("k9s")
 @click.argument("directory", type=click.Path(exists=True, file_okay=False, path_type=Path), required=False)
-def k9s(directory: Path | None) -> None:
-    """Print your k9s aliases, hotkeys and plug-ins as settings for `config.toml`.
+@click.option("--write", is_flag=True, help="Merge into the settings, with k9s' keymap, read-only mode and skin.")
+@json_option
+def k9s(directory: Path | None, write: bool, as_json: bool) -> None:
+    """Convert your k9s plug-ins, hotkeys, aliases, views and skin to settings, and name what is left out.
 
-    DIRECTORY is that of k9s' configuration, by default $K9S_CONFIG_DIR or the usual one.
+    Without --write, it only prints them. DIRECTORY has k9s' configuration; by default, it is read where k9s reads it.
     """
-    import tomlkit
-
-    folder = directory or _directory()
-    aliases = {name: _view(str(to)) for name, to in _section(folder / "aliases.yaml", "aliases").items()}
-    commands = [
-        *_hotkeys(_section(folder / "hotkeys.yaml", "hotKeys")),
-        *_plugins(_section(folder / "plugins.yaml", "plugins")),
-    ]
-    if _section(folder / "config.yaml", "k9s").get("readOnly"):
-        # Appended to a file, the setting would land in its last table, and nobody would see a comment.
-        say('k9s is read-only: for the same here, put read_only = ["*"] in the first line of the settings', err=True)
-    if not aliases and not commands:
-        stop(FAILED, f"there are no aliases, hotkeys or plug-ins of k9s in {folder}")
-    print_data(tomlkit.dumps({"aliases": aliases, "commands": commands}))
-
-
-def _directory() -> Path:
-    if named := os.environ.get("K9S_CONFIG_DIR"):
-        return Path(named)
-    if sys.platform == "darwin":
-        return Path("~/Library/Application Support/k9s").expanduser()
-    return Path(os.environ.get("XDG_CONFIG_HOME") or "~/.config").expanduser() / "k9s"
-
-
-def _section(file: Path, name: str) -> Entry:
-    import yaml
+    from core.api.local.settings import settings_file
+    from core.cli.k9s.writing import write_settings
 
     try:
-        content = yaml.safe_load(file.read_text(encoding="utf-8"))
-    except FileNotFoundError:
-        return {}
-    except (OSError, ValueError, yaml.YAMLError) as error:
-        stop(FAILED, f"{file} cannot be read: {error}")
-    section = content.get(name) if isinstance(content, dict) else None
-    return section if isinstance(section, dict) else {}
+        conversion, file = _convert(directory), settings_file()
+        redirected = _is_output(file)
+        merge = write_settings(file, conversion) if write or redirected else None
+    except Trouble as trouble:
+        stop(FAILED, str(trouble))
+    if as_json and not redirected:
+        print_json(_record(conversion, merge))
+    elif merge is None:
+        _print(conversion)
+    else:
+        _report(conversion, merge, file, err=redirected)
 
 
-def _view(command: str) -> str:
-    """A command of k9s as one of the console: "apps/v1/deployments shop" is "deployments.apps shop"."""
-    kind, space, rest = command.partition(" ")
-    group, _, resource = kind.rpartition("/")
-    group = group.rpartition("/")[0]
-    return f"{resource}.{group}{space}{rest}" if group else f"{resource}{space}{rest}"
+def _convert(directory: Path | None) -> Conversion:
+    from core.cli.k9s.conversion import convert
+    from core.cli.k9s.files import Folders
+
+    folders = Folders.within(directory) if directory else Folders.usual()
+    conversion = convert(folders)
+    if conversion.tables or conversion.read_only or conversion.theme or (folders.config / "config.yaml").exists():
+        return conversion
+    if conversion.left_out:
+        stop(FAILED, *map(str, conversion.left_out), f"nothing in {folders.config} could be converted")
+    stop(FAILED, f"there is no configuration of k9s in {folders.config}")
 
 
-def _hotkeys(hotkeys: Entry) -> Iterator[Entry]:
-    for name, entry in hotkeys.items():
-        title, command = str(entry.get("description") or name), str(entry.get("command") or "")
-        if "$" in command:
-            _skip(name, "its command has variables")
-        else:
-            yield {"key": _key(str(entry.get("shortCut"))), "title": title, "view": _view(command)}
+def _is_output(file: Path) -> bool:
+    """Whether standard output goes into this file, as with `>>`; appended tables could clash with its own."""
+    with suppress(OSError, ValueError):
+        return os.path.samestat(os.fstat(sys.stdout.fileno()), file.stat())
+    return False
 
 
-def _plugins(plugins: Entry) -> Iterator[Entry]:
-    for name, entry in plugins.items():
-        words = [str(entry.get("command")), *map(str, entry.get("args") or ())]
-        if unsupported := next(filter(None, map(_OTHERS.search, words)), None):
-            _skip(name, f"it uses {unsupported[0]}, which commands do not get here")
-            continue
-        try:
-            run = command_line(words)
-        except ValueError as error:
-            _skip(name, str(error))
-            continue
-        command = {"key": _key(str(entry.get("shortCut"))), "title": str(entry.get("description") or name)}
-        scopes = [str(scope) for scope in entry.get("scopes") or () if scope != "all"]
-        yield {**command, **({"kinds": scopes} if scopes else {}), "run": run, **_guards(entry)}
+def _print(conversion: Conversion) -> None:
+    """Print only tables: at the end of another file, other settings would become fields of its last table."""
+    from core.cli.k9s.merging import as_toml
+
+    for omission in conversion.left_out:
+        say(f"# {' '.join(str(omission).split())}")
+    print_data(as_toml(conversion.tables))
+    further = ['keymap = "k9s"']
+    further += [f"read_only for {', '.join(conversion.read_only)}"] if conversion.read_only else []
+    further += [f"the theme {conversion.theme['name']}"] if conversion.theme else []
+    say(f"`gondolier k9s --write` merges this into your settings, with {' and '.join(further)}", err=True)
 
 
-def _guards(plugin: Entry) -> Entry:
-    """With inputs, a plug-in asks by default (derailed/k9s, internal/config/plugin.go, `ShouldConfirm`)."""
-    flags = {"confirm": plugin.get("confirm", plugin.get("inputs")), "dangerous": plugin.get("dangerous")}
-    return {name: True for name, value in flags.items() if value}
+def _report(conversion: Conversion, merge: Merge, file: Path, *, err: bool) -> None:
+    lines = [
+        *(f"added {name}" for name in merge.added),
+        *(f"updated {name}" for name in merge.replaced),
+        *(f"{name} is left out: your settings have their own" for name in merge.kept),
+        *map(str, conversion.left_out),
+    ]
+    counts = f"{len(merge.added)} added, {len(merge.replaced)} updated"
+    lines.append(f"{file}: {counts}, {len(merge.kept) + len(conversion.left_out)} left out")
+    lines += [f"the former settings are in {file.name}.bak"] if merge.replaced else []
+    say("\n".join(lines), err=err)
 
 
-def _skip(name: str, reason: str) -> None:
-    say(f"# {name} is left out: {reason}")
-
-
-def _key(shortcut: str) -> str:
-    *modifiers, letter = shortcut.split("-")
-    names = [modifier.lower() for modifier in modifiers]
-    if names == ["shift"]:
-        return _SHIFTED.get(letter, letter.upper())
-    return "+".join([*names, letter.lower()])
+def _record(conversion: Conversion, merge: Merge | None) -> dict[str, object]:
+    left_out = [{"name": part.name, "file": str(part.file), "reason": part.reason} for part in conversion.left_out]
+    record = {"settings": conversion.tables, "read_only": conversion.read_only, "theme": conversion.theme or None}
+    written = merge and {"added": merge.added, "updated": merge.replaced, "kept": merge.kept}
+    return {**record, "left_out": left_out, "written": written}

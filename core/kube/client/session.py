@@ -229,14 +229,15 @@ def _kubeconfig(context: KubeContext, credential: Credential) -> dict[str, Any]:
 def _one_context(context: KubeContext, user: Entry) -> dict[str, Any]:
     """The context alone as a kubeconfig, with this user."""
     name = context.name
+    cluster_name, user_name = context.cluster_name or name, context.user_name or name
     namespace = {"namespace": context.namespace} if context.namespace else {}
     return {
         "apiVersion": "v1",
         "kind": "Config",
         "current-context": name,
-        "clusters": [{"name": name, "cluster": dict(context.cluster)}],
-        "users": [{"name": name, "user": dict(user)}],
-        "contexts": [{"name": name, "context": {"cluster": name, "user": name, **namespace}}],
+        "clusters": [{"name": cluster_name, "cluster": dict(context.cluster)}],
+        "users": [{"name": user_name, "user": dict(user)}],
+        "contexts": [{"name": name, "context": {"cluster": cluster_name, "user": user_name, **namespace}}],
     }
 
 

@@ -56,12 +56,26 @@ async def test_a_key_runs_a_program_for_the_object(tmp_path: Path) -> None:
         await until(pilot, lambda: "hello coredns-" in app.export_screenshot().replace("&#160;", " "))
 
 
+GOOD = '[[commands]]\nkey = "f9"\ntitle = "a"\nrun = "b"\n'
+
+
 @pytest.mark.parametrize(
-    "wrong", ['commands = "x"', '[[commands]]\nkey = "f9"', '[[commands]]\nkey = 9\ntitle="a"\nrun="b"']
+    ("wrong", "error"),
+    [
+        ('[[commands]]\nkey = "f9"', "it needs key, title and run or view"),
+        (GOOD.replace('"f9"', "9"), "it needs key, title and run or view"),
+        (f"{GOOD}confrim = true", "confrim is unknown"),
+        (f'{GOOD}dangerous = "yes"', "dangerous must be true or false"),
+        (f'{GOOD}kinds = "pods"', "kinds must be a list"),
+        (f'{GOOD}inputs = [{{ name = "a b" }}]', "each input needs a name"),
+        (f'{GOOD}inputs = [{{ name = "a", type = "choice" }}]', "the input a must have the type"),
+    ],
 )
-def test_wrong_commands_are_reported(tmp_path: Path, wrong: str) -> None:
-    (tmp_path / "config.toml").write_text(wrong)
-    assert "each of commands needs key, title and run or view" in read_preferences(tmp_path / "config.toml").error
+def test_a_wrong_command_is_reported_and_the_others_stay(tmp_path: Path, wrong: str, error: str) -> None:
+    (tmp_path / "config.toml").write_text(GOOD + wrong)
+    preferences = read_preferences(tmp_path / "config.toml")
+    assert f"commands[2]: {error}" in preferences.error
+    assert len(preferences.commands) == 1
 
 
 WIPE = """
@@ -76,13 +90,13 @@ dangerous = true
 
 
 @asynccontextmanager
-async def on_a_pod(fake: FakeBackend, directory: Path) -> AsyncIterator[Driven]:
-    (directory / "config.toml").write_text(WIPE)
+async def on_a_pod(fake: FakeBackend, directory: Path, settings: str = WIPE) -> AsyncIterator[Driven]:
+    (directory / "config.toml").write_text(settings)
     fake.live.listings = listings()
     app = GondolierApp(fake.connect, environ={"GONDOLIER_CONFIG": str(directory / "config.toml")})
     async with app.run_test(size=(120, 30)) as pilot:
         driven = Driven(app, pilot, fake)
-        await driven.until(lambda: "alpha" in driven.tree and "f9" in app.main._bindings.key_to_bindings)
+        await driven.until(lambda: "alpha" in driven.tree and app.main.actions._command_keys is not None)
         await driven.select("lab", "alpha")
         await driven.press("3", "tab")
         await driven.until(lambda: bool(app.main.chosen))

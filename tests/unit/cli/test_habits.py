@@ -17,7 +17,6 @@ from tests.unit.cli.walking import COMMANDS
 WITHOUT_JSON = {
     "kubectl": "the output is another program's",
     "exec": "the output is another program's",
-    "k9s": "it prints settings, which are TOML",
     "completion": "it prints a script",
     "help": "it is for people",
 }
