@@ -4,16 +4,18 @@ from __future__ import annotations
 
 import asyncio
 import builtins
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import AsyncIterator, Callable, Iterable, Mapping, Sequence
+from contextlib import AbstractAsyncContextManager
 
 import msgspec
 
-from core.api.live.contexts import ContextDetails, ContextStatus
+from core.api.live.contexts import ContextDetails, ContextStatus, LoginEvent
 from core.api.objects import ClusterRef
 from core.kube.authorization.reviews import AccessReviews
 from core.kube.client.api import Cluster
 from core.kube.client.contexts import ContextFiles, KubeContext
 from core.kube.client.errors import Forbidden
+from core.kube.client.login import LOGINS
 from core.kube.client.paths import collection
 from core.kube.objects.discovery import Kinds
 from core.kube.rows import AnyRow
@@ -112,6 +114,12 @@ class UserContexts:
 
     def errors(self) -> Sequence[str]:
         return self._connections.files.read().errors
+
+    def logins(self) -> AbstractAsyncContextManager[AsyncIterator[LoginEvent]]:
+        return LOGINS.events()
+
+    def retry_logins(self) -> None:
+        LOGINS.retry()
 
     async def details(self, cluster: ClusterRef) -> ContextDetails:
         client = (await self._connections.client(cluster)).cluster

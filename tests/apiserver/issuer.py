@@ -7,10 +7,12 @@ import json
 import ssl
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
+from typing import Any
+from urllib.parse import parse_qsl
 
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
@@ -27,6 +29,13 @@ class Issuer:
     def __init__(self, url: str, ca: Path) -> None:
         self.url = url
         self.ca = ca
+        self.refresh_token = "refresh-0"
+        """The only valid one; it can be used once."""
+        self.refreshes: list[tuple[str, dict[str, str]]] = []
+        """The authorization header and the form of each request for new tokens."""
+        self.secret_in_form = False
+        self.amend: Callable[[dict[str, str]], object] = lambda tokens: None
+        """Called with new tokens before they are sent."""
         self._key = ec.generate_private_key(ec.SECP256R1())
 
     def token(self, **claims: object) -> str:
@@ -36,11 +45,35 @@ class Issuer:
         halves = decode_dss_signature(self._key.sign(signed.encode(), ec.ECDSA(hashes.SHA256())))
         return f"{signed}.{_text(b''.join(_bytes(half) for half in halves))}"
 
+    def refresh(self, authorization: str, form: dict[str, str]) -> tuple[int, object]:
+        """The status and the answer of the token endpoint; all tokens are for Ivan."""
+        self.refreshes.append((authorization, form))
+        if self.secret_in_form and authorization:
+            return 401, {"error": "invalid_client"}
+        if form.get("refresh_token") != self.refresh_token:
+            return 400, {"error": "invalid_grant", "error_description": "the token was used before"}
+        self.refresh_token = f"refresh-{len(self.refreshes)}"
+        tokens = {"access_token": "a", "id_token": self.token(sub="ivan"), "refresh_token": self.refresh_token}
+        self.amend(tokens)
+        return 200, tokens
+
+    def provider(self, **settings: str) -> dict[str, Any]:
+        """A user of a kubeconfig whose ID token has expired."""
+        config = {"idp-issuer-url": self.url, "idp-certificate-authority": str(self.ca), "client-id": "kubernetes"}
+        config |= {"id-token": self.token(sub="ivan", exp=1), "refresh-token": self.refresh_token}
+        config |= {name.replace("_", "-"): value for name, value in settings.items()}
+        return {"auth-provider": {"name": "oidc", "config": config}}
+
     def answer(self, path: str) -> object:
         """What is public: where the keys are, and the keys."""
         if path == "/.well-known/openid-configuration":
             supported = {"id_token_signing_alg_values_supported": ["ES256"], "response_types_supported": ["id_token"]}
-            return {"issuer": self.url, "jwks_uri": f"{self.url}/keys", **supported}
+            return {
+                "issuer": self.url,
+                "jwks_uri": f"{self.url}/keys",
+                "token_endpoint": f"{self.url}/token",
+                **supported,
+            }
         numbers = self._key.public_key().public_numbers()
         point = {"x": _text(_bytes(numbers.x)), "y": _text(_bytes(numbers.y))}
         return {"keys": [{"kty": "EC", "crv": "P-256", "alg": "ES256", "use": "sig", "kid": "one", **point}]}
@@ -55,20 +88,27 @@ def _text(content: bytes) -> str:
 
 
 def _json(value: object) -> str:
-    return _text(json.dumps(value).encode())
+    return _text(json.dumps(value, ensure_ascii=False).encode())
 
 
 @contextmanager
 def issuing(directory: Path) -> Iterator[Issuer]:
     """An issuer until the end of the block."""
     pki = Pki(directory)
-    pki.make_authority("issuer-ca", "issuer")
+    pki.make_authority("issuer-ca", "issuer-ca")
     pki.issue(Leaf("issuer", "issuer-ca", "issuer", uses=("server",), names=(ADDRESS,)))
 
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
-            body = json.dumps(issuer.answer(self.path)).encode()
-            self.send_response(200)
+            self._send(200, issuer.answer(self.path))
+
+        def do_POST(self) -> None:
+            form = dict(parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))
+            self._send(*issuer.refresh(self.headers.get("Authorization", ""), form))
+
+        def _send(self, status: int, answer: object) -> None:
+            body = json.dumps(answer).encode()
+            self.send_response(status)
             self.send_header("Content-Type", "application/json")
             self.send_header("Content-Length", str(len(body)))
             self.end_headers()
@@ -82,7 +122,7 @@ def issuing(directory: Path) -> Iterator[Issuer]:
     context.load_cert_chain(directory / "issuer.crt", directory / "issuer.key")
     server.socket = context.wrap_socket(server.socket, server_side=True)
     issuer = Issuer(f"https://{ADDRESS}:{server.server_port}", directory / "issuer-ca.crt")
-    thread = threading.Thread(target=server.serve_forever, daemon=True)
+    thread = threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True)
     thread.start()
     try:
         yield issuer

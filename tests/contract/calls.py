@@ -102,7 +102,13 @@ CALLS: Mapping[str, Mapping[str, Call]] = {
         "reachability": succeeds(EndpointStatus("web", "site", "127.0.0.1", 80, "internal", "public", 80, "tcp")),
         "program": succeeds(WEB, "true"),
     },
-    "contexts": {"list": succeeds(), "errors": succeeds(), "details": raises(Trouble, ClusterRef.of_context("nope"))},
+    "contexts": {
+        "list": succeeds(),
+        "errors": succeeds(),
+        "logins": succeeds(),
+        "retry_logins": succeeds(),
+        "details": raises(Trouble, ClusterRef.of_context("nope")),
+    },
     "search": {"find": succeeds(SearchQuery("web", (ALPHA,)))},
     "comparison": {
         "objects": succeeds(WEB, WEB),

@@ -8,6 +8,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from core.api.objects import ClusterRef
+from tui.dialogs.logins import LoginNotices
 from tui.main.base_screen import BaseScreen
 from tui.main.command_prompt import CommandPrompt
 from tui.main.usages import ClusterUsages
@@ -26,7 +27,6 @@ if TYPE_CHECKING:
 _CONNECT_DELAY = 0.3
 """Seconds for which a line must be selected before its context is connected, so that moving past it costs nothing."""
 
-_MESSAGE_SECONDS = 0.5
 _LIST_SECONDS = 0.05
 _LONGEST_WAIT = 2.0
 """Seconds for which a first view without rows may delay everything else."""
@@ -44,6 +44,7 @@ class KubeContexts:
         self._usages = usages
         self._start_options = start_options
         self._errors = ""
+        self._logins = LoginNotices(screen, screen.shared)
         self._opened = False
         """Whether the first view is open, or waits for the list of environments."""
         self.after_first_view: Callable[[ConsoleApi], Awaitable[None]] | None = None
@@ -58,6 +59,7 @@ class KubeContexts:
     async def read(self) -> None:
         """Read the kubeconfigs, which other programs may have changed."""
         shared = self._screen.shared
+        await self._logins.start()
         try:
             statuses, errors = await shared.backend().contexts.list(), shared.backend().contexts.errors()
         except Exception as error:
@@ -191,7 +193,6 @@ class KubeContexts:
         board = self._screen.shared.contexts
         board.connecting(cluster)
         self._screen.board_changed()
-        messages = asyncio.create_task(self._follow_login(cluster))
         try:
             details = await self._screen.shared.backend().contexts.details(cluster)
             board.connected(cluster, details)
@@ -201,17 +202,4 @@ class KubeContexts:
             raise
         except Exception as error:
             board.failed(cluster, describe_error(error))
-        finally:
-            messages.cancel()
         self._screen.board_changed()
-
-    async def _follow_login(self, cluster: ClusterRef) -> None:
-        """Show what the login wants the user to do, such as to open an address."""
-        last_message = ""
-        while True:
-            await asyncio.sleep(_MESSAGE_SECONDS)
-            statuses = await self._screen.shared.backend().contexts.list()
-            message = next((status.message for status in statuses if status.cluster == cluster), "")
-            if message and message != last_message:
-                self._screen.show_notice(Notice(f"{cluster}: {message}", "working"))
-            last_message = message

@@ -331,6 +331,7 @@ class MainScreen(BaseScreen, inherit_bindings=False):
     def action_retry(self) -> None:
         self.feeds.retry()
         if self.shared.api is not None:
+            self.shared.api.contexts.retry_logins()
             self.discovery.forget()
             if self.line is not None and not self.line.has_document:
                 self.contexts.select(self.line.cluster, now=True)

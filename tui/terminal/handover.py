@@ -25,6 +25,7 @@ if TYPE_CHECKING:
 _LEAVE_KEY = b"\x1d"
 """Ctrl-] leaves a session that does not end by itself, as in telnet."""
 
+_TURN_SECONDS = 0.1
 
 _handed_over: WeakSet[App[None]] = WeakSet()
 """The consoles whose terminal another program is using."""
@@ -99,6 +100,24 @@ async def run_session(app: App[None], opening: AbstractAsyncContextManager[Termi
         # What was typed for a session that cannot be opened must not act on the console.
         _take_typed(app)
         raise
+
+
+async def run_prompt(app: App[None], terminal: Terminal, title: str) -> None:
+    """Connect this terminal to a program that asks something of its own accord, as soon as no other one has it.
+
+    Raises:
+        Trouble: the console does not run in a terminal.
+    """
+    while app in _handed_over:
+        await asyncio.sleep(_TURN_SECONDS)
+    if terminal.status is not None:
+        return
+    # What was typed before was meant for the console, and is no answer.
+    with hand_over_terminal(app, fix="open the console in a terminal"):
+        termios.tcflush(sys.stdin.fileno(), termios.TCIFLUSH)
+        sys.stdout.write(f"\r\n{clean_line(title)} – press ctrl+c to cancel\r\n")
+        sys.stdout.flush()
+        await _bridge(terminal, "")
 
 
 async def _bridge(terminal: Terminal, typed: str) -> None:

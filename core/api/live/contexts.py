@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import AsyncIterator, Mapping, Sequence
+from contextlib import AbstractAsyncContextManager
 from dataclasses import dataclass, field
-from typing import Protocol
+from typing import Literal, Protocol
 
+from core.api.live.clusters import Terminal
 from core.api.objects import ClusterRef
 
 
@@ -44,6 +46,27 @@ class ContextDetails:
     uids: Mapping[str, str] = field(default_factory=dict, hash=False)
 
 
+class LoginTerminal(Terminal, Protocol):
+    """The terminal of a login program that asks the user something."""
+
+    def stop(self) -> None:
+        """End the program if it still runs; the login then fails."""
+        ...
+
+
+@dataclass(frozen=True, slots=True)
+class LoginEvent:
+    """News from the login program of a context.
+
+    `text` is what it has printed if it `waits`, its name if it `asks` on its `terminal`, and the reason if it `failed`.
+    """
+
+    context: str
+    state: Literal["waits", "asks", "succeeded", "failed"]
+    text: str = ""
+    terminal: LoginTerminal | None = None
+
+
 class ContextsApi(Protocol):
     """The contexts; none of them is connected before it is used."""
 
@@ -53,6 +76,17 @@ class ContextsApi(Protocol):
 
     def errors(self) -> Sequence[str]:
         """An error for each kubeconfig that cannot be read."""
+        ...
+
+    def logins(self) -> AbstractAsyncContextManager[AsyncIterator[LoginEvent]]:
+        """What login programs do, endlessly.
+
+        Inside the block each runs on a terminal of its own; otherwise they use that of this process, like kubectl's.
+        """
+        ...
+
+    def retry_logins(self) -> None:
+        """Let the next requests start the logins that have failed, which is otherwise done seldom or never."""
         ...
 
     async def details(self, cluster: ClusterRef) -> ContextDetails:

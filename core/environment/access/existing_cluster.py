@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Collection
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -13,6 +14,7 @@ from core.api.home.ownership import AlreadyOwned
 from core.kube.client.api import Cluster
 from core.kube.client.cluster_identity import ClusterIdentity, identify
 from core.kube.client.contexts import KubeContext, kubeconfig_paths, read_contexts
+from core.kube.client.login import LOGINS
 from core.model.base import suggestion
 from core.model.environment import Environment
 from core.model.schema.providers import Kubeconfig
@@ -96,6 +98,13 @@ class ExistingCluster:
             if self._opened is None:
                 self._opened = await self._open()
             return self._opened
+
+    async def log_in(self) -> None:
+        """Wait for the login without a time limit, as it may ask the user; opening the cluster reports a failure."""
+        if self._opened is None:
+            with suppress(Trouble):
+                if login := LOGINS.of(await asyncio.to_thread(find_context, self.provider)):
+                    await login.credential()
 
     async def require_namespace(self) -> None:
         """Refuse a deployment to a namespace that neither exists nor is to be created; raises the errors of `api`."""

@@ -68,6 +68,8 @@ def _unprobed_status(component: Component, unknown: ConditionStatus) -> Componen
 async def live_status(context: EnvironmentContext, record: EnvironmentRecord) -> EnvironmentStatus:
     """The current status of every component; what does not answer becomes a condition."""
     declared = declared_status(record, context.environment)
+    if context.existing is not None:
+        await context.existing.log_in()
     try:
         async with asyncio.timeout(PROBE_TIMEOUT * 2):
             await context.observe(PROBE_TIMEOUT)

@@ -1,7 +1,6 @@
 """Reads kubeconfigs as kubectl does: several files, merged, with paths relative to the file that contains them.
 
-kubernetes-asyncio also merges files, but takes the current context of the last one, where kubectl takes the first
-(k8s.io/client-go, tools/clientcmd/loader.go, `Load`).
+The rules are those of k8s.io/client-go, tools/clientcmd/loader.go, `Load`; kubernetes-asyncio's loader has others.
 """
 
 from __future__ import annotations
@@ -9,21 +8,27 @@ from __future__ import annotations
 import base64
 import hashlib
 import os
+from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
 from core.model.parsing.encoding import EncodingError, decode_text
+from core.model.parsing.syntax_problems import UnreadableYaml
 
 VARIABLE = "KUBECONFIG"
 _DEFAULT = Path(".kube", "config")
+_PARTS = ("clusters", "users", "contexts")
 _FILES = ("certificate-authority", "client-certificate", "client-key", "tokenFile")
 """The fields that name files (tools/clientcmd/loader.go, `GetClusterFileReferences`, `GetAuthInfoFileReferences`)."""
 
 _IMPERSONATION = ("as", "as-uid", "as-groups", "as-user-extra")
 """All that is left of a user without TLS: kubectl neither sends credentials there nor runs a login program
 (tools/clientcmd/client_config.go, `ClientConfig`)."""
+
+_REMOVED_PROVIDERS = {"gcp": "the plug-in gke-gcloud-auth-plugin", "azure": "the plug-in kubelogin"}
+"""kubectl refuses these, too (plugin/pkg/client/auth/gcp/gcp_stub.go, azure/azure_stub.go)."""
 
 Entry = Mapping[str, Any]
 SourcedEntry = tuple[Entry, Path]
@@ -42,11 +47,18 @@ class KubeContext:
     cluster: Entry = field(default_factory=dict, repr=False)
     user: Entry = field(default_factory=dict, repr=False)
     trouble: str = ""
+    user_file: Path | None = None
+    """The file with its user, which need not be that of the context."""
 
     @property
     def server(self) -> str:
         """The address of the API server."""
         return str(self.cluster.get("server") or "")
+
+    @property
+    def url(self) -> str:
+        """The same without a query or fragment (tools/clientcmd/client_config.go, `ClientConfig`)."""
+        return self.server.partition("#")[0].partition("?")[0]
 
     @property
     def authority(self) -> bytes:
@@ -103,22 +115,58 @@ def kubeconfig_paths(environ: Mapping[str, str] = os.environ) -> list[Path]:
 
 def read_contexts(paths: Iterable[Path]) -> Contexts:
     """Merge these files: the first one that has an entry or a current context wins, and missing files are ignored."""
-    entries: dict[str, dict[str, SourcedEntry]] = {"clusters": {}, "users": {}, "contexts": {}}
-    current, errors = "", []
+    configs, errors = [], []
     for path in paths:
         try:
-            config = _load(path)
+            configs.append((load_kubeconfig(path), path))
         except FileNotFoundError:
             continue
         except (OSError, ValueError) as error:
             errors.append(f"{path}: {getattr(error, 'strerror', None) or error}")
-            continue
-        current = current or str(config.get("current-context") or "")
+    return replace(merge_kubeconfigs(configs), errors=tuple(errors))
+
+
+def merge_kubeconfigs(configs: Sequence[SourcedEntry]) -> Contexts:
+    """The contexts of these kubeconfigs, each of which is given with its file."""
+    entries: dict[str, dict[str, SourcedEntry]] = {part: {} for part in _PARTS}
+    for config, path in configs:
+        directory = path.absolute().parent
         for part, by_name in entries.items():
-            for name, entry in _entries_by_name(config, part):
-                by_name.setdefault(name, (_with_absolute_paths(entry, path.absolute().parent), path))
-    contexts = {name: _context(name, entry, path, entries) for name, (entry, path) in entries["contexts"].items()}
-    return Contexts(contexts, current, tuple(errors))
+            for entry in config.get(part, ()):
+                by_name.setdefault(
+                    entry.get("name", ""), (_with_absolute_paths(entry.get(part[:-1], {}), directory), path)
+                )
+    contexts = {name: _context(name, *entry, entries) for name, entry in entries["contexts"].items() if name}
+    return Contexts(contexts, next((name for config, _ in configs if (name := config.get("current-context"))), ""))
+
+
+def load_kubeconfig(path: Path) -> dict[str, Any]:
+    """The fields of one file.
+
+    Raises:
+        OSError: it cannot be read. ValueError: it is not a kubeconfig, with the line and the reason.
+    """
+    content = path.read_bytes()
+    config = _parse(content) if content else {}
+    if config.get("kind", "Config") != "Config":
+        raise ValueError(f"this file is not a kubeconfig, but a {config['kind']}")
+    for part in _PARTS:
+        names = Counter(entry.get("name", "") for entry in config.get(part, ()))
+        if repeated := [name for name, count in names.items() if count > 1]:
+            raise ValueError(f"two {part} have the name {repeated[0]!r}")
+    return config
+
+
+def _parse(content: bytes) -> dict[str, Any]:
+    from core.kube.client.kubeconfig_yaml import KubeconfigText
+
+    try:
+        return KubeconfigText(decode_text(content)).config()
+    except EncodingError as error:
+        raise ValueError(f"the kubeconfig cannot be read: {error}") from None
+    except UnreadableYaml as error:
+        mistake = error.mistake
+        raise ValueError(f"line {mistake.line}: found {mistake.found}; allowed: {mistake.allowed}") from None
 
 
 def _signature(path: Path) -> tuple[object, ...]:
@@ -129,53 +177,59 @@ def _signature(path: Path) -> tuple[object, ...]:
     return path, status.st_mtime_ns, status.st_size, status.st_ino
 
 
-def _load(path: Path) -> Entry:
-    import yaml
-
-    try:
-        # The pure Python parser takes seconds for some hundred contexts with certificates.
-        config = yaml.load(decode_text(path.read_bytes()), Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader))
-    except EncodingError as error:
-        raise ValueError(f"the kubeconfig cannot be read: {error}") from None
-    except yaml.YAMLError as error:
-        mark = getattr(error, "problem_mark", None)
-        line = f" in line {mark.line + 1}" if mark is not None else ""
-        raise ValueError(f"the kubeconfig is not valid YAML{line}: {getattr(error, 'problem', '')}") from None
-    if not isinstance(config, dict | None):
-        raise ValueError("this file is not a kubeconfig")
-    return config or {}
-
-
-def _entries_by_name(config: Entry, part: str) -> Iterable[tuple[str, Entry]]:
-    """The entries of a list by name; `part` is its plural."""
-    for entry in config.get(part) or ():
-        fields = entry.get(part[:-1]) if isinstance(entry, dict) else None
-        if isinstance(fields, dict | None) and isinstance(entry, dict) and entry.get("name") is not None:
-            yield str(entry["name"]), fields or {}
-
-
 def _with_absolute_paths(entry: Entry, directory: Path) -> Entry:
     """The entry with absolute paths; a plug-in without a slash is looked up in $PATH."""
-    paths: dict[str, Any] = {name: str(directory / str(entry[name])) for name in _FILES if entry.get(name)}
-    plugin = entry.get("exec")
-    if isinstance(plugin, dict) and os.sep in str(plugin.get("command")):
-        paths["exec"] = plugin | {"command": str(directory / str(plugin["command"]))}
+    paths: dict[str, Any] = {name: _absolute(entry[name], directory) for name in _FILES if name in entry}
+    if os.sep in (command := entry.get("exec", {}).get("command", "")):
+        paths["exec"] = entry["exec"] | {"command": _absolute(command, directory)}
     return {**entry, **paths}
 
 
-def _context(
-    name: str, context_entry: Entry, path: Path, entries: Mapping[str, Mapping[str, SourcedEntry]]
-) -> KubeContext:
-    cluster_name, user_name = str(context_entry.get("cluster") or ""), str(context_entry.get("user") or "")
+def _absolute(name: str, directory: Path) -> str:
+    """Like Go's `filepath.Join`, it resolves `..` without following links."""
+    return name if name.startswith(os.sep) else os.path.normpath(directory / name)
+
+
+def _context(name: str, names: Entry, path: Path, entries: Mapping[str, Mapping[str, SourcedEntry]]) -> KubeContext:
+    cluster_name, user_name = names.get("cluster", ""), names.get("user", "")
     cluster, _ = entries["clusters"].get(cluster_name, ({}, path))
-    user, _ = entries["users"].get(user_name, ({}, path))
-    trouble = ""
-    if not cluster.get("server"):
-        trouble = f"context {name} in {path} names the cluster {cluster_name!r}, which has no server"
+    user, user_file = entries["users"].get(user_name, ({}, path))
+    if "://" not in cluster.get("server", "://"):
+        # k8s.io/client-go, rest/url_utils.go, `DefaultServerURL`
+        cluster = {**cluster, "server": f"http://{cluster['server']}"}
+    if not cluster.get("server", "").lower().startswith("https://"):
+        user = {key: value for key, value in user.items() if key in _IMPERSONATION}
+    if "server" not in cluster:
+        trouble = f"the cluster {cluster_name!r}, which has no server"
     elif user_name and user_name not in entries["users"]:
-        trouble = f"context {name} in {path} names the user {user_name!r}, who does not exist"
-    if not str(cluster.get("server")).lower().startswith("https://"):
-        user = {field: context_entry for field, context_entry in user.items() if field in _IMPERSONATION}
+        trouble = f"the user {user_name!r}, who does not exist"
+    else:
+        trouble = f"the user {user_name!r}, who has {fault}" if (fault := _fault_of(user)) else ""
+    trouble = trouble and f"context {name} in {path} names {trouble}"
     return KubeContext(
-        name, path, str(context_entry.get("namespace") or ""), cluster_name, user_name, cluster, user, trouble
+        name, path, names.get("namespace", ""), cluster_name, user_name, cluster, user, trouble, user_file
     )
+
+
+def _fault_of(user: Entry) -> str:
+    """Why it is unclear as whom a user logs in (tools/clientcmd/validation.go, `validateAuthInfo`), or ""."""
+    if user.keys() & {"token", "tokenFile"} and user.keys() & {"username", "password"}:
+        return "both a token and a password"
+    if "as" not in user and (extra := [name for name in _IMPERSONATION if user.get(name)]):
+        return f"`{extra[0]}` without `as`"
+    if "exec" in user:
+        return "both `exec` and `auth-provider`" if "auth-provider" in user else _fault_of_plugin(user["exec"])
+    if "auth-provider" in user and (provider := user["auth-provider"].get("name", "")) != "oidc":
+        successor = _REMOVED_PROVIDERS.get(provider)
+        return f"the `auth-provider` {provider!r}, " + (f"now replaced by {successor}" if successor else "not 'oidc'")
+    return ""
+
+
+def _fault_of_plugin(plugin: Entry) -> str:
+    if missing := [name for name in ("command", "apiVersion") if name not in plugin]:
+        return f"`exec` without `{missing[0]}`"
+    if any("name" not in variable for variable in plugin.get("env", ())):
+        return "a variable without a name in `exec`"
+    if plugin.get("interactiveMode", "Never") not in ("Never", "IfAvailable", "Always"):
+        return "an `interactiveMode` other than Never, IfAvailable and Always"
+    return ""

@@ -5,13 +5,14 @@ from __future__ import annotations
 import os
 import ssl
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Network, IPv6Network, ip_address, ip_network
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 from urllib.parse import urlsplit
 
-from core.kube.client.kubeconfig import ClientSettings, Kubeconfig, client_settings
+from core.kube.client.contexts import KubeContext
+from core.kube.client.kubeconfig import ClientSettings, Kubeconfig, client_settings, resolve_context
 from core.kube.client.lazy_imports import ensure_aiohttp
 
 if TYPE_CHECKING:
@@ -42,21 +43,23 @@ class HttpClient:
 
 
 async def open_client(
-    kubeconfig: Kubeconfig,
+    kubeconfig: Kubeconfig | KubeContext,
     name: str,
-    context: str | None = None,
     *,
     file: Path | None = None,
     socket_factory: SocketFactoryType | None = None,
 ) -> HttpClient:
-    """Create a client from a kubeconfig, and load its certificates; `file` is that of one of the user's own contexts.
+    """Create a client with the fixed credentials of a context; `file` is that of one of the user's own contexts.
 
     Raises:
         Trouble: the kubeconfig cannot be read or is incomplete, or its certificates do not match.
     """
     await ensure_aiohttp()
-    async with client_settings(kubeconfig, name, context, file=file) as settings:
-        pool = _pool(settings, _tls_context(settings, strict=file is None), socket_factory)
+    with client_settings(resolve_context(kubeconfig, name), name, file) as declared:
+        # aiohttp finds the proxy for each of several servers, but would then also send them a password from ~/.netrc.
+        settings = replace(declared, proxy=declared.proxy or _proxy_for(declared.host)) if file else declared
+        trust_env = file is None and not settings.proxy and not _is_in_no_proxy_network(settings.host)
+        pool = _pool(settings, _tls_context(settings, strict=file is None), socket_factory, trust_env=trust_env)
     headers = {"User-Agent": _USER_AGENT, "authorization": settings.authorization}
     options = {"proxy": None if _uses_socks(settings) else settings.proxy, "server_hostname": settings.server_name}
     return HttpClient(pool, settings.host, _without_empty(headers), _without_empty(options))
@@ -65,7 +68,8 @@ async def open_client(
 def _tls_context(settings: ClientSettings, *, strict: bool) -> ssl.SSLContext:
     tls = ssl.create_default_context(cafile=settings.authority_file)
     if settings.certificate_file:
-        tls.load_cert_chain(settings.certificate_file, settings.key_file)
+        # Without a password, OpenSSL would ask on the terminal for that of an encrypted key, which kubectl refuses.
+        tls.load_cert_chain(settings.certificate_file, settings.key_file, password="")
     if not settings.verify:
         tls.check_hostname = False
         tls.verify_mode = ssl.CERT_NONE
@@ -75,7 +79,9 @@ def _tls_context(settings: ClientSettings, *, strict: bool) -> ssl.SSLContext:
     return tls
 
 
-def _pool(settings: ClientSettings, tls: ssl.SSLContext, socket_factory: SocketFactoryType | None) -> ClientSession:
+def _pool(
+    settings: ClientSettings, tls: ssl.SSLContext, socket_factory: SocketFactoryType | None, *, trust_env: bool
+) -> ClientSession:
     from aiohttp import ClientSession, TCPConnector
 
     # Every watch and every followed log occupies a connection: with a limit, the next one would block.
@@ -86,7 +92,6 @@ def _pool(settings: ClientSettings, tls: ssl.SSLContext, socket_factory: SocketF
         # As in Go, the proxy also resolves the server's name.
         connector = ProxyConnector.from_url(str(settings.proxy), rdns=True, ssl=tls, **options)
         return ClientSession(connector=connector, read_bufsize=_READ_BUFFER_BYTES)
-    trust_env = bool(settings.proxy) or not _is_in_no_proxy_network(settings.host)
     return ClientSession(
         connector=TCPConnector(ssl=tls, **options), trust_env=trust_env, read_bufsize=_READ_BUFFER_BYTES
     )
@@ -94,6 +99,17 @@ def _pool(settings: ClientSettings, tls: ssl.SSLContext, socket_factory: SocketF
 
 def _uses_socks(settings: ClientSettings) -> bool:
     return str(settings.proxy or "").startswith("socks")
+
+
+def _proxy_for(server: str) -> str | None:
+    """The proxy that the environment variables name for a server."""
+    from urllib.request import getproxies, proxy_bypass
+
+    address = urlsplit(server)
+    proxy = getproxies().get(address.scheme)
+    if not proxy or proxy_bypass(address.netloc) or _is_in_no_proxy_network(server):
+        return None
+    return proxy if "://" in proxy else f"http://{proxy}"
 
 
 def _is_in_no_proxy_network(server: str) -> bool:

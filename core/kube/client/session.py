@@ -5,20 +5,24 @@ from __future__ import annotations
 import asyncio
 import base64
 import json
+import re
 from collections.abc import AsyncIterator, Iterator, Mapping
-from contextlib import asynccontextmanager, contextmanager
+from contextlib import AsyncExitStack, asynccontextmanager, contextmanager
 from dataclasses import dataclass, replace
+from functools import cached_property
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any
 from weakref import WeakSet
 
 from core.kube.client.contexts import Entry, KubeContext
+from core.kube.client.credential_files import credential_files
+from core.kube.client.credentials import Credential, Login
 from core.kube.client.http_client import HttpClient, open_client
-from core.kube.client.kubeconfig import Kubeconfig
-from core.kube.client.login import Credential, Login, login_of
+from core.kube.client.kubeconfig import Kubeconfig, resolve_context
+from core.kube.client.login import LOGINS
 from core.kube.client.servers import Servers, keepalive_socket
-from core.support.errors import Refusal
+from core.support.errors import Refusal, Trouble
 
 if TYPE_CHECKING:
     from aiohttp import ClientResponse, ClientSession
@@ -27,8 +31,10 @@ if TYPE_CHECKING:
 _PROBE_SECONDS = 3.0
 """How long a server may take to report readiness; it waits up to two seconds for etcd."""
 
-_LOGIN_FIELDS = ("exec", "tokenFile")
-"""The fields of a user that `Login` handles."""
+_CONTROL = re.compile(r"[\x00-\x08\x0a-\x1f\x7f]")
+
+_KEPT_IN_HEADER_NAMES = "!#$&'*+^`|"
+"""With letters, digits and `-._~` (transport/round_trippers.go, `headerKeyEscape`)."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,43 +67,56 @@ class Session:
     ) -> None:
         self.kubeconfig = kubeconfig
         self.servers = servers
-        self.context = context
+        self._context_name = context
         self.responses: WeakSet[ClientResponse] = WeakSet()
         """The responses that may still be read."""
         self._retired = ""
         self._name = name
-        self._login: Login | None = login_of(kubeconfig) if isinstance(kubeconfig, KubeContext) else None
         self._client: HttpClient | None = None
         self._certificate = ""
         self._opening = asyncio.Lock()
+
+    @cached_property
+    def context(self) -> KubeContext:
+        """The context in use; raises `Trouble` if the kubeconfig has no complete one."""
+        return resolve_context(self.kubeconfig, self._name, self._context_name)
+
+    @cached_property
+    def _login(self) -> Login | None:
+        return LOGINS.of(self.context)
 
     @property
     def message(self) -> str:
         """What the login asks the user to do now, "" if nothing."""
         return self._login.message if self._login is not None else ""
 
-    @property
-    def plain_kubeconfig(self) -> Kubeconfig:
-        """The kubeconfig without the credentials of a login."""
-        source = self.kubeconfig
-        return _kubeconfig(source, Credential()) if isinstance(source, KubeContext) else source
-
     @asynccontextmanager
     async def kubeconfig_file(self) -> AsyncIterator[tuple[Path, str]]:
-        """A kubeconfig for another program, which logs in by itself, and its context, "" for the current one.
+        """A kubeconfig for another program, and its context, "" for the current one.
 
         A file with embedded keys exists only inside the block. Of several API servers it names one that is ready, at
-        the address at which this program reaches it.
+        the address at which this program reaches it. It has the credentials of this program's login: the other one
+        may have no terminal to ask on, and would save a new refresh token in the copy.
         """
         if isinstance(self.kubeconfig, Path):
-            yield self.kubeconfig, self.context or ""
+            yield self.kubeconfig, self._context_name or ""
             return
-        source = self.kubeconfig
-        config = _one_context(source, source.user) if isinstance(source, KubeContext) else source
-        if self.servers is not None:
-            config = with_server(config, await self.url())
-        with private_kubeconfig(config) as path:
-            yield path, self.context or ""
+        async with AsyncExitStack() as stack:
+            config = self.kubeconfig
+            if isinstance(config, KubeContext):
+                config = _one_context(config, await stack.enter_async_context(self._shared_user()))
+            if self.servers is not None:
+                config = with_server(config, await self.url())
+            yield stack.enter_context(private_kubeconfig(config)), self._context_name or ""
+
+    @asynccontextmanager
+    async def _shared_user(self) -> AsyncIterator[Entry]:
+        user = {name: value for name, value in self.context.user.items() if name not in ("exec", "auth-provider")}
+        if self._login is None or "tokenFile" in user:
+            yield user
+            return
+        async with credential_files(self._credential) as files:
+            yield user | files
 
     async def connection(self) -> Connection:
         """The connection for the next request, with valid credentials.
@@ -105,12 +124,27 @@ class Session:
         Raises:
             Trouble: the kubeconfig cannot be used, or the login failed.
         """
-        if self._retired:
-            raise Refusal(self._retired, where=self._name)
-        credential = await self._login.credential() if self._login is not None else Credential()
+        credential = await self._credential()
         client = await self._open(credential)
         server, host = await self._choose(client)
         return Connection(client.pool, host, self._headers(client, credential), client.options, credential, server)
+
+    async def _credential(self, ahead: float = 0.0) -> Credential:
+        self._refuse_if_retired()
+        if (login := self._login) is None:
+            return Credential()
+        try:
+            credential = await login.credential(ahead)
+        except Trouble as trouble:
+            # Other contexts may share the login.
+            raise type(trouble)(trouble.what, where=self._name, fix=trouble.fix) from None
+        # A login may take minutes.
+        self._refuse_if_retired()
+        return credential
+
+    def _refuse_if_retired(self) -> None:
+        if self._retired:
+            raise Refusal(self._retired, where=self._name)
 
     async def connections(self) -> list[Connection]:
         """Connections to all API servers that have a route."""
@@ -149,12 +183,14 @@ class Session:
 
         return await self.servers.choose(check)
 
-    def renew(self, connection: Connection) -> bool:
-        """After the server rejected the credentials: whether a new login may provide others."""
+    def renew(self, connection: Connection, status: int) -> bool:
+        """Note the status of an answer; returns whether its credentials were rejected, and a login may have others."""
         if self._login is None:
             return False
-        self._login.reject(connection.credential)
-        return True
+        if status == 401:
+            return self._login.reject(connection.credential)
+        self._login.accept(connection.credential)
+        return False
 
     async def close(self) -> None:
         """Close all connections; the next request opens a new one."""
@@ -184,10 +220,9 @@ class Session:
 
     async def _new_client(self, credential: Credential) -> HttpClient:
         sockets = keepalive_socket if self.attempts > 1 else None
-        if isinstance(self.kubeconfig, KubeContext):
-            config = _kubeconfig(self.kubeconfig, credential)
-            return await open_client(config, self._name, file=self.kubeconfig.file, socket_factory=sockets)
-        return await open_client(self.kubeconfig, self._name, self.context, socket_factory=sockets)
+        file = self.context.file if isinstance(self.kubeconfig, KubeContext) else None
+        context = _with_certificate(self.context, credential)
+        return await open_client(context, self._name, file=file, socket_factory=sockets)
 
     def _headers(self, client: HttpClient, credential: Credential) -> CIMultiDict[str]:
         from multidict import CIMultiDict
@@ -195,8 +230,10 @@ class Session:
         headers = CIMultiDict(client.headers)
         if credential.token:
             headers["Authorization"] = f"Bearer {credential.token}"
-        user = self.kubeconfig.user if isinstance(self.kubeconfig, KubeContext) else {}
-        headers.extend(list(_impersonation(user)))
+        headers.extend(list(_impersonation(self.context.user)))
+        if broken := [name for name, value in headers.items() if _CONTROL.search(value)]:
+            message = f"the user's credentials have a line break or control character, in the header {broken[0]}"
+            raise Trouble(message, where=self._name, fix="correct the kubeconfig")
         return headers
 
 
@@ -217,13 +254,13 @@ def with_server(config: Mapping[str, Any], url: str) -> dict[str, Any]:
     return {**config, "clusters": clusters}
 
 
-def _kubeconfig(context: KubeContext, credential: Credential) -> dict[str, Any]:
-    """The context alone as a kubeconfig, with the certificate of the login."""
-    user = {name: value for name, value in context.user.items() if name not in _LOGIN_FIELDS}
-    if credential.certificate:
-        pair = (("client-certificate-data", credential.certificate), ("client-key-data", credential.key))
-        user |= {name: base64.b64encode(text.encode()).decode() for name, text in pair}
-    return _one_context(context, user)
+def _with_certificate(context: KubeContext, credential: Credential) -> KubeContext:
+    """The context with the certificate of a login, if that has one."""
+    if not credential.certificate:
+        return context
+    pair = {"client-certificate-data": credential.certificate, "client-key-data": credential.key}
+    encoded = {name: base64.b64encode(text.encode()).decode() for name, text in pair.items()}
+    return replace(context, user={**context.user, **encoded})
 
 
 def _one_context(context: KubeContext, user: Entry) -> dict[str, Any]:
@@ -252,4 +289,4 @@ def _impersonation(user: Entry) -> Iterator[tuple[str, str]]:
         yield "Impersonate-Uid", str(user["as-uid"])
     yield from (("Impersonate-Group", str(group)) for group in user.get("as-groups") or ())
     for name, values in (user.get("as-user-extra") or {}).items():
-        yield from ((f"Impersonate-Extra-{quote(name, safe='')}", str(value)) for value in values)
+        yield from ((f"Impersonate-Extra-{quote(name, _KEPT_IN_HEADER_NAMES)}", str(value)) for value in values)

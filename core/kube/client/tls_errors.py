@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 
-from core.kube.client.contexts import KubeContext
-from core.kube.client.kubeconfig import client_certificate
+from core.kube.client.contexts import KubeContext, embedded_or_file
 from core.kube.client.session import Session
 from core.support.errors import Trouble
 
@@ -50,10 +49,8 @@ def expired_certificate(session: Session, where: str) -> Trouble | None:
     from cryptography import x509
 
     try:
-        certificate = x509.load_pem_x509_certificate(
-            client_certificate(session.plain_kubeconfig, where, session.context)
-        )
-    except (OSError, ValueError):
+        certificate = x509.load_pem_x509_certificate(embedded_or_file(session.context.user, "client-certificate"))
+    except ValueError:
         return None
     if certificate.not_valid_after_utc > datetime.now(UTC):
         return None

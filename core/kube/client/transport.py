@@ -102,16 +102,26 @@ class Transport:
         await ensure_aiohttp()
         import aiohttp
 
-        connection = await self._session.connection()
-        try:
-            async with connection.pool.ws_connect(
-                f"{connection.host}{path}",
+        async def connect(to: Connection) -> ClientWebSocketResponse:
+            socket: ClientWebSocketResponse = await to.pool.ws_connect(
+                f"{to.host}{path}",
                 params=list(query),
-                headers=connection.headers,
+                headers=to.headers,
                 protocols=protocols,
                 heartbeat=heartbeat,
-                **connection.options,
-            ) as socket:
+                **to.options,
+            )
+            return socket
+
+        connection = await self._session.connection()
+        try:
+            try:
+                socket = await connect(connection)
+            except aiohttp.WSServerHandshakeError as error:
+                if not self._session.renew(connection, error.status):
+                    raise
+                socket = await connect(connection := await self._session.connection())
+            async with socket:
                 yield socket
         except aiohttp.WSServerHandshakeError as error:
             raise self._status_error(error.status, b"", {}, "GET", path) from None
@@ -195,7 +205,7 @@ class Transport:
             response = await connection.pool.request(
                 method, f"{connection.host}{path}", headers=connection.headers, **options, **connection.options
             )
-            if response.status != 401 or last or not self._session.renew(connection):
+            if not self._session.renew(connection, response.status) or last:
                 break
             response.release()
             connection = await self._session.connection()

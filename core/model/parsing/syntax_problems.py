@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from core.model.base import Path
+if TYPE_CHECKING:
+    # Kubeconfigs are read before pydantic is imported.
+    from core.model.base import Path
 
 _BREAK = re.compile("\r\n|[\n\r\x85\u2028\u2029]")
 

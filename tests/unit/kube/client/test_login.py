@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 import sys
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -12,7 +13,10 @@ import pytest
 
 from core.kube.client.api import Cluster
 from core.kube.client.contexts import KubeContext
-from core.kube.client.login import Credential, PluginLogin, TokenFile, login_of
+from core.kube.client.credentials import Credential, TokenFile
+from core.kube.client.errors import Forbidden
+from core.kube.client.login import LOGINS, Logins
+from core.kube.client.plugin import PluginLogin
 from core.kube.client.session import Session
 from core.support.errors import Refusal, Trouble, Unreachable
 from tests.unit.kube.fake_api import FakeApi, Fault
@@ -53,21 +57,73 @@ async def test_a_plugin_runs_once_until_its_credential_expires(tmp_path: Path) -
     now = 60.0
     assert (await login.credential()).token == "token-2"
     info = json.loads((tmp_path / "count.info").read_text())
-    assert info["spec"] == {"interactive": False, "cluster": {"server": "https://prod:6443"}}
+    assert info["spec"] == {"interactive": False, "cluster": {"server": "https://prod:6443", "config": None}}
 
 
-async def test_what_a_plugin_says_is_shown_while_it_waits(tmp_path: Path) -> None:
-    script = "import sys,time; print('open the page', file=sys.stderr, flush=True); time.sleep(60)"
-    context = plugin_context(tmp_path, args=["-c", script])
+async def test_a_cancelled_request_does_not_end_the_login(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
+    waits = f"import os,time\nwhile not os.path.exists({str(tmp_path / 'done')!r}): time.sleep(0.01)\n"
+    context = plugin_context(tmp_path)
+    (tmp_path / "login.py").write_text(PLUGIN.replace("status = ", f"{waits}status = "))
     login = PluginLogin(context)
     waiting = asyncio.create_task(login.credential())
     while not login.message:
         await asyncio.sleep(0.01)
-    assert login.message == "open the page"
+    assert login.message == "open https://login.example and enter ABCD"
     waiting.cancel()
-    with pytest.raises(asyncio.CancelledError):
-        await waiting
-    assert login.message == ""
+    await asyncio.gather(waiting, return_exceptions=True)
+    (tmp_path / "done").touch()
+    assert ((await login.credential()).token, login.message) == ("token-1", "")
+    assert capfd.readouterr().err == "open https://login.example and enter ABCD\n"
+
+
+async def test_contexts_and_threads_share_the_login_of_one_plugin(tmp_path: Path) -> None:
+    logins, context = Logins(), plugin_context(tmp_path)
+    first, second = logins.of(context), logins.of(replace(context, name="test", cluster={"server": "https://test"}))
+    assert first is not None
+    assert second is not None
+    credentials = await asyncio.gather(first.credential(), asyncio.to_thread(lambda: asyncio.run(second.credential())))
+    assert [credential.token for credential in credentials] == ["token-1", "token-1"]
+    informed = plugin_context(tmp_path, provideClusterInfo=True)
+    assert logins.of(informed) is not logins.of(replace(informed, cluster={"server": "https://test"}))
+
+
+async def test_a_failed_plugin_is_started_three_times_at_most_until_the_user_asks(tmp_path: Path) -> None:
+    now = 0.0
+    context = plugin_context(tmp_path, env=[{"name": "STATUS", "value": "declined"}])
+    login, starts = PluginLogin(context, lambda: now), []
+    for now in (0, 1, 29, 30, 31, 329, 330, 331, 86400):  # noqa: B007
+        with pytest.raises(Trouble, match="exited with 1"):
+            await login.credential()
+        starts.append(int((tmp_path / "count").read_text()))
+    assert starts == [1, 1, 1, 2, 2, 2, 3, 3, 3]
+    (tmp_path / "login.py").write_text(PLUGIN.replace("STATUS", "OTHER"))
+    login.retry()
+    assert (await login.credential()).token == "token-4"
+
+
+@pytest.mark.parametrize("expiry", ["2001-01-01T00:00:00Z", "0001-01-01T00:00:00Z"], ids=["past", "unset"])
+async def test_a_credential_that_seems_expired_does_not_cause_a_login_for_each_request(
+    tmp_path: Path, expiry: str
+) -> None:
+    status = json.dumps({"expirationTimestamp": expiry})
+    login = PluginLogin(plugin_context(tmp_path, env=[{"name": "STATUS", "value": status}]))
+    assert [(await login.credential()).token for _ in range(3)] == ["token-1"] * 3
+
+
+async def test_another_program_gets_the_credentials_and_their_successors(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("core.kube.client.credential_files._PAUSE_SECONDS", 0.01)
+    monkeypatch.setattr("core.kube.client.credentials._STALE_SECONDS", 0.01)
+    status = json.dumps({"expirationTimestamp": "2001-01-01T00:00:00Z"})
+    cluster = Cluster(plugin_context(tmp_path, env=[{"name": "STATUS", "value": status}]), "prod")
+    async with cluster.kubeconfig_file() as (path, _):
+        ((field, name),) = json.loads(path.read_text())["users"][0]["user"].items()
+        assert (field, Path(name).read_text(), Path(name).stat().st_mode & 0o777) == ("tokenFile", "token-1", 0o600)
+        while Path(name).read_text() == "token-1":
+            await asyncio.sleep(0.01)
+        assert Path(name).read_text().startswith("token-")
+    assert not Path(name).exists()
 
 
 @pytest.mark.parametrize(
@@ -113,7 +169,7 @@ async def test_a_token_file_takes_precedence_over_a_token_once_it_was_read(tmp_p
 
     async def authorizations() -> list[str]:
         connection = await session.connection()
-        session.renew(connection)
+        session.renew(connection, 401)
         return connection.headers.getall("Authorization")
 
     try:
@@ -128,19 +184,39 @@ async def test_a_token_file_takes_precedence_over_a_token_once_it_was_read(tmp_p
         await TokenFile(path).credential()
 
 
-def test_fixed_credentials_need_no_login() -> None:
-    assert login_of(KubeContext("a", Path(), user={"token": "x"})) is None
+@pytest.mark.parametrize("field", ["token", "username", "client-certificate", "client-certificate-data"])
+def test_fixed_credentials_take_precedence_over_a_plugin(tmp_path: Path, field: str) -> None:
+    context = plugin_context(tmp_path)
+    assert Logins().of(replace(context, user={**context.user, field: "x"})) is None
 
 
-async def test_a_rejected_token_is_renewed_once(tmp_path: Path, api: FakeApi, cluster: Cluster) -> None:
-    api.faults.append(Fault("GET", "/pods/web", 401))
+async def test_a_rejected_token_is_renewed_unless_it_is_a_renewed_one(
+    tmp_path: Path, api: FakeApi, cluster: Cluster
+) -> None:
+    path = "/api/v1/namespaces/default/pods/web"
     async with Cluster(plugin_context(tmp_path, server=await address(cluster)), "prod") as ours:
-        assert await ours.get("/api/v1/namespaces/default/pods/web") is None
-        api.faults.append(Fault("GET", "/pods/web", 401, times=2))
-        with pytest.raises(Trouble, match="credentials in the kubeconfig are not accepted"):
-            await ours.get("/api/v1/namespaces/default/pods/web")
-    asked = [headers["Authorization"] for headers in api.headers[-4:]]
-    assert asked == [f"Bearer token-{number}" for number in (1, 2, 2, 3)]
+        for _ in range(2):
+            api.faults.append(Fault("GET", "/pods/web", 401))
+            assert await ours.get(path) is None
+        api.faults.append(Fault("GET", "/pods/web", 401, times=4))
+        for _ in range(3):
+            with pytest.raises(Trouble, match="credentials in the kubeconfig are not accepted"):
+                await ours.get(path)
+        LOGINS.retry()
+        assert await ours.get(path) is None
+    sent = [headers["Authorization"] for headers in api.headers]
+    assert sent == [f"Bearer token-{number}" for number in (1, 2, 2, 3, 3, 4, 4, 4, 5)]
+
+
+async def test_a_token_that_is_rejected_for_a_websocket_is_renewed(
+    tmp_path: Path, api: FakeApi, cluster: Cluster
+) -> None:
+    api.faults += [Fault("GET", "/exec", 401), Fault("GET", "/exec", 403)]
+    async with Cluster(plugin_context(tmp_path, server=await address(cluster)), "prod") as ours:
+        with pytest.raises(Forbidden):
+            async with ours.socket("/api/v1/namespaces/default/pods/web/exec", (), ()):
+                pass
+    assert [headers["Authorization"] for headers in api.headers] == ["Bearer token-1", "Bearer token-2"]
 
 
 async def test_impersonation(api: FakeApi, cluster: Cluster) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import tempfile
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -77,8 +78,9 @@ async def test_a_rejected_certificate_is_reported_with_its_cause(
 async def test_an_expired_client_certificate_is_reported(api: FakeApi, cluster: Cluster, end: float, what: str) -> None:
     authority = certificate("ca")
     user = tls_config(1, pem(authority)[0], pem(certificate("admin", authority, end=end)))
-    assert isinstance(cluster._session.kubeconfig, dict)
     api.faults.append(Fault("GET", "/pods/web", 401, {"reason": "Unauthorized", "message": "Unauthorized"}))
-    async with Cluster(user | {"clusters": cluster._session.kubeconfig["clusters"]}, "alpha") as ours:
+    async with Cluster(user, "alpha") as ours:
+        # Unlike an API server, Python's TLS refuses an expired certificate, so the request goes without.
+        ours._session.context = replace(ours._session.context, cluster=cluster._session.context.cluster)
         with pytest.raises(Trouble, match=what):
             await ours.get(f"{PODS}/web")
