@@ -108,7 +108,7 @@ class ConsoleApi(Protocol):
     def applications(self) -> HostLogsApi: ...
 
     async def finish_opening(self) -> None:
-        """Do what the first view does not need: import the other parts, and clean up after killed consoles."""
+        """Do what the first view does not need: import the parts in use, and clean up after killed consoles."""
         ...
 
     async def close(self) -> None:

@@ -20,6 +20,7 @@ from core.operations.connections import ClusterConnections, Connections
 from core.operations.contexts import ContextConnections, UserContexts
 from core.operations.tables import LiveTables
 from core.store.store import Store
+from core.support.errors import Trouble
 
 if TYPE_CHECKING:
     from core.api.home.prompts import Prompts
@@ -99,7 +100,9 @@ class Backend:
 
     async def finish_opening(self) -> None:
         """Import the parts that the console uses, so that no key waits for them, and remove leftover debug pods."""
-        await asyncio.to_thread(self._import_parts)
+        await asyncio.to_thread(self._import_parts, "live", "environments", "debugging")
+        if await self._needs_home():
+            await asyncio.to_thread(self._import_parts, "runs", "documents", "catalogue")
         self.debugging.begin_cleaning()
 
     async def close(self) -> None:
@@ -172,7 +175,7 @@ class Backend:
     def environments(self) -> Environments:
         from core.backend.environments import Environments
 
-        return self._hosted(Environments(self.records))
+        return self._hosted(Environments(self.store, lambda: self.records))
 
     @cached_property
     def applications(self) -> Applications:
@@ -298,8 +301,16 @@ class Backend:
 
         return StoredConnections(self._access)
 
-    def _import_parts(self) -> None:
-        for name in ("live", "environments", "runs", "documents", "catalogue", "debugging"):
+    async def _needs_home(self) -> bool:
+        """False with a kubeconfig alone, where the parts for environments would add a third to the memory."""
+        try:
+            return bool(await self.environments.list()) or not await self.contexts.list()
+        except Trouble:
+            # The console reads the same, and shows the error.
+            return True
+
+    def _import_parts(self, *names: str) -> None:
+        for name in names:
             getattr(self, name)
 
 

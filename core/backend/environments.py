@@ -7,26 +7,34 @@ import builtins
 from collections.abc import AsyncGenerator, AsyncIterator, Callable
 from contextlib import aclosing
 from dataclasses import asdict, replace
-from functools import partial
+from functools import cached_property, partial
+from typing import TYPE_CHECKING
 
 from core.api.status import LIVE_RUN, EndpointStatus, EnvironmentStatus
-from core.backend.records import Records
-from core.environment.context import EnvironmentContext
-from core.environment.status.summary import declared_status, live_status
+from core.store.store import Store
+
+if TYPE_CHECKING:
+    from core.backend.records import Records
+    from core.environment.context import EnvironmentContext
 
 POLL_SECONDS = 2.0
 """Seconds between two status updates."""
 
 
 class Environments:
-    """Implements `EnvironmentsApi`."""
+    """Implements `EnvironmentsApi`; while the home has no environment, `list` imports nothing that builds one."""
 
-    def __init__(self, records: Records) -> None:
-        self._records = records
+    def __init__(self, store: Store, open_records: Callable[[], Records]) -> None:
+        self._store = store
+        self._open_records = open_records
         self._refreshers: set[Callable[[], object]] = set()
 
+    @cached_property
+    def _records(self) -> Records:
+        return self._open_records()
+
     async def list(self) -> builtins.list[EnvironmentStatus]:
-        return [await self.get(record.name) for record in self._records.store.environments.list()]
+        return [await self.get(record.name) for record in self._store.environments.list()]
 
     async def get(self, environment: str) -> EnvironmentStatus:
         return self._records.status(self._records.record(environment))
@@ -35,15 +43,14 @@ class Environments:
         record = self._records.record(environment)
         document = self._records.current_document(record)
         if document is None:
-            return declared_status(record, None)
+            return self._records.status(record)
         async with self._records.context(document) as context:
             return await self._probe(context)
 
     async def endpoints(self, environment: str) -> builtins.list[EndpointStatus]:
         simulated = (await self.get(environment)).simulated
         return [
-            EndpointStatus(**asdict(record), simulated=simulated)
-            for record in self._records.store.endpoints.list(environment)
+            EndpointStatus(**asdict(record), simulated=simulated) for record in self._store.endpoints.list(environment)
         ]
 
     async def changes(self, environment: str) -> AsyncIterator[EnvironmentStatus]:
@@ -51,7 +58,7 @@ class Environments:
             record = self._records.record(environment)
             document = self._records.current_document(record)
             if document is None:
-                yield declared_status(record, None)
+                yield self._records.status(record)
                 await asyncio.sleep(POLL_SECONDS)
                 continue
             # The watches must end before the connections that they read from.
@@ -82,6 +89,8 @@ class Environments:
             polling.cancel()
 
     async def _probe(self, context: EnvironmentContext) -> EnvironmentStatus:
+        from core.environment.status.summary import live_status
+
         return await live_status(context, self._records.record(context.name))
 
     def _with_run_state(self, status: EnvironmentStatus) -> EnvironmentStatus:
@@ -91,18 +100,18 @@ class Environments:
 
     async def _poll_store(self, environment: str, notify: Callable[[], None]) -> None:
         """Call `notify` when the environment's record or newest run changes, also by another process."""
-        version, previous = self._records.store.version, self._stored_state(environment)
+        version, previous = self._store.version, self._stored_state(environment)
         while True:
             await asyncio.sleep(POLL_SECONDS / 2)
-            if self._records.store.version == version:
+            if self._store.version == version:
                 continue
-            version, current = self._records.store.version, self._stored_state(environment)
+            version, current = self._store.version, self._stored_state(environment)
             if current != previous:
                 notify()
             previous = current
 
     def _stored_state(self, environment: str) -> object:
         """The environment's record and newest run, to compare."""
-        latest = self._records.store.deployments.latest(environment)
-        number = self._records.store.lines.last_number(latest.id) if latest else 0
-        return self._records.store.environments.get(environment), latest, number
+        latest = self._store.deployments.latest(environment)
+        number = self._store.lines.last_number(latest.id) if latest else 0
+        return self._store.environments.get(environment), latest, number

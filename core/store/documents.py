@@ -1,16 +1,19 @@
-"""Parses stored documents, and looks up the content of the files that they name."""
+"""Parses stored documents, and looks up the content of the files that they name.
+
+The models are imported with the first document, which a console on a kubeconfig alone never has.
+"""
 
 from __future__ import annotations
 
 from functools import lru_cache
+from typing import TYPE_CHECKING
 
-from core.model.attachments.expansion import with_contents
-from core.model.attachments.paths import named_paths
-from core.model.document import DocumentError, parse
-from core.model.environment import Environment
 from core.store.own_draft import draft_of
 from core.store.store import Store
 from core.support.errors import Trouble
+
+if TYPE_CHECKING:
+    from core.model.environment import Environment
 
 
 @lru_cache(maxsize=64)
@@ -19,6 +22,8 @@ def parse_stored(text: str, environment: str) -> Environment:
 
     The results are cached, because the same documents are needed often and never change.
     """
+    from core.model.document import DocumentError, parse
+
     try:
         return parse(text, environment)
     except DocumentError as error:
@@ -36,6 +41,9 @@ def with_attachments(store: Store, declared: Environment) -> Environment:
     Raises:
         Trouble: the home lacks one.
     """
+    from core.model.attachments.expansion import with_contents
+    from core.model.attachments.paths import named_paths
+
     contents = {}
     for named in named_paths(declared):
         content = store.attachments.get(declared.attachments.get(named.path, ""))

@@ -15,7 +15,6 @@ from core.kube.client.embedded_kubeconfig import API_PORT, EmbeddedCertificates,
 from core.kube.client.kubeconfig import Kubeconfig
 from core.machines.ssh.access import Access
 from core.machines.ssh.connection import Connection
-from core.machines.ssh.routes import route
 from core.store.documents import parse_stored
 from core.store.environments import EnvironmentRecord
 from core.store.keys import keys_directory
@@ -95,6 +94,8 @@ class EnvironmentAccess:
         certificates = _certificates(self._keys(ref))
         if not any(plane.address for plane in planes) or certificates is None:
             return None
+        from core.machines.ssh.routes import route
+
         reach = parse_stored(record.document, ref.environment).provider.cloud_reach
         routes = {plane.name: route(reach, plane, machines) for plane in planes if plane.address}
         if any(plane_route.jump is not None for plane_route in routes.values()):

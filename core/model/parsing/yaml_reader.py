@@ -9,15 +9,17 @@ from collections.abc import Hashable, Iterator
 from dataclasses import dataclass, field
 from functools import cached_property
 from math import isfinite
-from typing import Any, Literal
+from typing import TYPE_CHECKING, Any, Literal
 
 from yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
 
-from core.model.base import Path
 from core.model.parsing.confusables import describe_foreign_line
 from core.model.parsing.syntax_problems import SyntaxProblem, UnreadableYaml, split_lines
 from core.model.parsing.yaml_nodes import MAX_DEPTH, MAX_VALUES, PLAIN, TAG, compose, compose_all
 from core.model.parsing.yaml_scalars import ScalarResolver, document_scalar, is_manifests_field, object_scalar
+
+if TYPE_CHECKING:
+    from core.model.base import Path
 
 __all__ = ["Position", "SyntaxProblem", "Tree", "UnreadableYaml", "read", "read_objects"]
 

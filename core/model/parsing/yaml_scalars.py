@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
+from typing import TYPE_CHECKING
 
-from core.model.base import Path
+if TYPE_CHECKING:
+    from core.model.base import Path
+
 
 Scalar = str | int | float | bool | None
 
-ScalarResolver = Callable[[str, Path], Scalar]
+ScalarResolver = Callable[[str, "Path"], Scalar]
 """Converts an unquoted text at a path of the data to its value."""
 
 _NULL: Mapping[str, Scalar] = dict.fromkeys(("", "~", "null", "Null", "NULL"))

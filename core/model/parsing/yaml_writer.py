@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from enum import Enum
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import yaml
-from pydantic import BaseModel
 
 from core.model.parsing.yaml_scalars import needs_quotes
+
+if TYPE_CHECKING:
+    from pydantic import BaseModel
 
 _ALWAYS_WRITTEN = frozenset({"kind", "workers", "gateways", "count", "max"})
 """Fields that are written even with their default: those that identify parts, and those that scaling changes."""
@@ -19,7 +21,8 @@ _WRITTEN_IF_SET = frozenset({"replicas"})
 
 def to_plain_data(value: Any) -> Any:
     """Convert a value to mappings, lists and scalars."""
-    if isinstance(value, BaseModel):
+    # Not `isinstance`: the console writes objects with this module, and should not have to import pydantic for that.
+    if hasattr(type(value), "model_fields"):
         return _fields(value)
     if isinstance(value, dict):
         return {key: to_plain_data(item) for key, item in value.items()}

@@ -93,7 +93,7 @@ class KubernetesCluster(Declared):
 
     kind: Literal["KubernetesCluster"] = Field("KubernetesCluster", description="KubernetesCluster")
     name: DnsLabel
-    version: Annotated[str, AfterValidator(_version)] = Field(description=_ALLOWED_VERSIONS)
+    version: Annotated[str, AfterValidator(_version)] = Field(description=_ALLOWED_VERSIONS, examples=list(VERSIONS))
     workers: Workers = Field(Workers(), description="a mapping with count, max, labels, taints and more")
     pools: tuple[Pool, ...] = Field((), description="a list of mappings with name, count, max, labels, taints and more")
     gateways: Gateways = Field(Gateways(), description="a mapping with count, max, labels, taints and more")

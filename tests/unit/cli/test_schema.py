@@ -86,5 +86,8 @@ def test_it_marks_the_field_of_a_mistake_and_no_other(old: str, new: str, field:
 
 
 def test_editors_get_descriptions_and_defaults() -> None:
-    network = SCHEMA["definitions"]["KubernetesCluster"]["properties"]["network"]
+    network, version = (
+        SCHEMA["definitions"]["KubernetesCluster"]["properties"][name] for name in ("network", "version")
+    )
+    assert "1.36" in version["examples"]
     assert (network["default"], "flannel" in network["description"]) == ("calico", True)
