@@ -65,6 +65,18 @@ def _take_typed(app: App[None]) -> str:
     return app.take_typed() if isinstance(app, OrderedKeysApp) else ""
 
 
+@contextmanager
+def _surviving_interrupts() -> Iterator[None]:
+    """Let interrupt and quit end only the program; the terminal sends their signals to the console, too."""
+    # A program would inherit SIG_IGN, but not a handler.
+    before = {number: signal.signal(number, lambda *_: None) for number in (signal.SIGINT, signal.SIGQUIT)}
+    try:
+        yield
+    finally:
+        for number, handler in before.items():
+            signal.signal(number, handler)
+
+
 async def run_program(app: App[None], command: Sequence[str], variables: Mapping[str, str] | None = None) -> int:
     """Run a program in the foreground, with these variables in addition; returns its exit status.
 
@@ -75,7 +87,7 @@ async def run_program(app: App[None], command: Sequence[str], variables: Mapping
     from core.support.errors import Trouble
 
     try:
-        with hand_over_terminal(app, fix=f"run it yourself: {' '.join(command)}"):
+        with hand_over_terminal(app, fix=f"run it yourself: {' '.join(command)}"), _surviving_interrupts():
             process = await asyncio.create_subprocess_exec(*command, env={**os.environ, **(variables or {})})
             return await process.wait()
     except OSError as error:

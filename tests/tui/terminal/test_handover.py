@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import signal
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, nullcontext
 
@@ -85,3 +86,14 @@ async def test_a_container_without_a_shell_gets_a_debug_container_with_one_key(
         assert "the image of this container has no shell" in await form_text(driven)
         await driven.press("enter")
         await driven.until(lambda: [call[0] for call in fake.debugging.calls] == ["debug", "end_debug"])
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGQUIT])
+async def test_a_signal_from_the_keyboard_ends_the_program_and_not_the_console(
+    console: Open, monkeypatch: pytest.MonkeyPatch, number: signal.Signals
+) -> None:
+    async with console() as driven:
+        monkeypatch.setattr(driven.app, "suspend", nullcontext)
+        before = signal.getsignal(number)
+        assert await run_program(driven.app, ["sh", "-c", f"ulimit -c 0; kill -{number:d} $PPID $$"]) == -number
+        assert (driven.app.is_running, signal.getsignal(number)) == (True, before)
