@@ -30,12 +30,14 @@ from tui.themes.command_settings import UserCommand
 from tui.widgets.glyphs import State
 from tui.widgets.messages import Notice
 from tui.widgets.table_lines import TableLines
-from tui.widgets.text import Tone
+from tui.widgets.text import Tone, shorten
 
 if TYPE_CHECKING:
     from tui.actions.main_view import MainView
 
 _NOT_FOUND = "a program that it needs is not installed"
+_MOST_SHOWN = 300
+"""The characters of a command line in its question; a long script would push the object off the screen."""
 
 
 def view_for(command: UserCommand, target: Target | None) -> str:
@@ -100,7 +102,7 @@ async def _ask_inputs(screen: MainView, command: UserCommand, offer: Offer) -> d
 
 
 async def _is_confirmed(screen: MainView, command: UserCommand, offer: Offer, inputs: Mapping[str, str]) -> bool:
-    question = command_question(offer, command.run)
+    question = command_question(offer, shorten(command.run, _MOST_SHOWN, screen.shared.glyphs.ellipsis))
     answers: list[tuple[str, Tone]] = [(f"{name}={text}", "strong") for name, text in inputs.items()]
     question = replace(question, sentences=[question.sentences[0], *answers, *question.sentences[1:]])
     if offer.text_to_type:
@@ -132,6 +134,8 @@ async def _run(screen: MainView, command: UserCommand, target: Target, own: Mapp
 
 def _ending(command: UserCommand, status: int, output: str) -> Notice:
     """How a command ended, with the last line that it printed."""
+    if status in (-signal.SIGINT, 128 + signal.SIGINT):
+        return Notice(f"{command.title} was interrupted", "unknown")
     last_line = output.strip().rpartition("\n")[2]
     state: State = "ready" if status == 0 else "failed" if command.background else "unknown"
     return Notice(f"{command.title} ended with exit code {status}{f': {last_line}' if last_line else ''}", state)

@@ -29,6 +29,8 @@ _SOURCES = {
 """The colours that a theme is made of: their fields in a skin, and k9s' defaults."""
 
 _TERMINALS = "ansi_default"
+_ON_BACKGROUND = tuple(role for role in _SOURCES if role not in ("text", "background", "border", "cursor"))
+_MIN_CONTRAST = 0.15
 _BLACK, _WHITE = Color(0, 0, 0), Color(255, 255, 255)
 
 
@@ -40,6 +42,9 @@ def theme_of(name: str, skin: Entry) -> dict[str, Any]:
     text, background = chosen["text"], chosen["background"]
     dark = background.brightness < 0.5 if background else not text or text.brightness > 0.4
     ground, ink = background or (_BLACK if dark else _WHITE), text or (_WHITE if dark else _BLACK)
+    # In k9s, some of these stand on colours of their own; here all stand on the background.
+    faint = (role for role in _ON_BACKGROUND if (own := chosen[role]) and _contrast(own, ground) < _MIN_CONTRAST)
+    chosen |= dict.fromkeys(list(faint), text)
     colours = {role: colour.hex if colour else _TERMINALS for role, colour in chosen.items()}
     theme = {"name": name, "dark": dark, **_main_colours(colours, ground, ink)}
     variables = _variables(colours, ground, chosen["cursor"] or ink)
@@ -62,6 +67,10 @@ def _colour(skin: Entry, path: str, default: str) -> Color | None:
     return colour if colour.a == 1 and colour.ansi is None else None
 
 
+def _contrast(colour: Color, other: Color) -> float:
+    return abs(colour.brightness - other.brightness)
+
+
 def _main_colours(colours: dict[str, str], ground: Color, ink: Color) -> dict[str, str]:
     roles = {"primary": "key", "secondary": "working", "accent": "accent", "success": "good", "warning": "warn"}
     roles |= {"error": "bad", "foreground": "text", "background": "background"}
@@ -71,7 +80,7 @@ def _main_colours(colours: dict[str, str], ground: Color, ink: Color) -> dict[st
 
 def _variables(colours: dict[str, str], ground: Color, cursor: Color) -> dict[str, str]:
     """Text keeps its colour on the cursor's line here, so that line is only tinted."""
-    tint = min(1.0, 0.18 / max(abs(cursor.brightness - ground.brightness), 0.01))
+    tint = min(1.0, 0.18 / max(_contrast(cursor, ground), 0.01))
     return {
         "border-focused": colours["focus"],
         "border-resting": colours["border"],

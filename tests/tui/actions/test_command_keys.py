@@ -15,6 +15,7 @@ from tests.tui.driving import Driven, dialog, text_of
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import ALPHA
 from tests.tui.screens import run_command
+from tests.tui.snapshots import screen_text
 from tui.actions.command_keys import CommandKeys, check_commands
 from tui.app import GondolierApp
 from tui.dialogs.ask import AskScreen
@@ -151,6 +152,15 @@ async def test_inputs_are_asked_for_checked_and_confirmed(fake: FakeBackend, tmp
         assert "INPUT_SIZE=$(id)" in await dialog(driven)
         assert not fake.live.called("program")
         assert await output(driven, "y") == "$(id) 1.5 true b []"
+
+
+async def test_a_long_script_leaves_room_for_the_object_in_its_question(fake: FakeBackend, tmp_path: Path) -> None:
+    async with on_a_pod(fake, tmp_path, command("f9", "word " * 400, "confirm = true")) as driven:
+        await driven.resize(80, 24)
+        await driven.press("f9")
+        await dialog(driven)
+        await driven.until(lambda: {"lab/alpha", "Cancel"} <= set(screen_text(driven.app).split()))
+        assert "lab/alpha   Pod kube-system/" in screen_text(driven.app)
 
 
 async def test_a_view_can_name_the_selected_object(fake: FakeBackend, tmp_path: Path) -> None:

@@ -225,6 +225,13 @@ def test_the_skin_becomes_the_theme(setup: Setup, body: str, background: str, da
     assert (Color.parse(theme.variables["cursor-background"]).brightness < 0.5) == dark
 
 
+def test_a_colour_that_would_vanish_on_the_background_becomes_that_of_the_text(setup: Setup) -> None:
+    setup.put("config.yaml", "k9s: {ui: {skin: mine}}")
+    setup.put("skins/mine.yaml", "k9s: {body: {fgColor: white}, frame: {title: {fgColor: black, bgColor: red}}}")
+    setup.imported()
+    assert load_theme(setup.settings.parent / "themes/k9s-mine.toml").variables["tone-title"] == "#FFFFFF"
+
+
 def test_what_has_no_counterpart_is_named(setup: Setup) -> None:
     setup.put("config.yaml", "k9s: {ui: {skin: lost}}")
     setup.put("jumps.yaml", "jumps: {}")
