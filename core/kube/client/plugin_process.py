@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import atexit
+import ctypes
 import fcntl
 import os
 import shutil
@@ -14,6 +15,7 @@ import time
 from collections import deque
 from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from contextlib import ExitStack, nullcontext, suppress
+from functools import partial
 from selectors import EVENT_READ, SelectSelector
 from subprocess import DEVNULL, PIPE, Popen
 from typing import Any
@@ -28,6 +30,7 @@ _PROMPT_ENDINGS = (":", "?", ">")
 _CHUNK = 65536
 _KEPT_BYTES = 16384
 _KEPT_LINES = 20
+_PR_SET_PDEATHSIG = 1
 
 _TERMINAL = threading.Lock()
 """Held by the plug-in that may use this program's terminal."""
@@ -210,15 +213,18 @@ def _start_on(
         stdout=PIPE,
         stderr=terminal,
         start_new_session=True,
-        preexec_fn=_control_by_stderr,  # noqa: PLW1509
+        preexec_fn=partial(_prepare_child, getattr(ctypes.CDLL(None), "prctl", None)),  # noqa: PLW1509
     )
 
 
-def _control_by_stderr() -> None:
+def _prepare_child(prctl: Callable[..., object] | None) -> None:
     """Runs in the child before the plug-in; it takes no lock that another thread may have held."""
     fcntl.ioctl(2, termios.TIOCSCTTY, 0)
     # The end of a session's leader would hang up on a browser that it has started.
     signal.signal(signal.SIGHUP, signal.SIG_IGN)
+    if prctl is not None:
+        # So the plug-in needs another signal if the console is killed; only Linux has one.
+        prctl(_PR_SET_PDEATHSIG, int(signal.SIGTERM))
 
 
 def _is_awaited(terminal: int) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import os
 import select
@@ -17,6 +18,8 @@ from typing import Any
 
 import pytest
 
+from core.kube.client.api import Cluster
+from core.kube.client.contexts import read_contexts
 from core.kube.client.kubeconfig_writing import read_provider, save_tokens
 from core.support.cleaning import without_escapes
 from tests.apiserver.issuer import Issuer, issuing
@@ -100,11 +103,11 @@ class User:
         entries = {"users": [{"name": "me", "user": user}], "contexts": [context], "current-context": "prod"}
         self.kubeconfig.write_text(json.dumps(self.config | entries))
 
-    def has_plugin(self, code: str) -> None:
-        plugin = self.folder / "login"
+    def has_plugin(self, code: str, name: str = "login") -> None:
+        plugin = self.folder / name
         plugin.write_text(_PLUGIN.format(python=sys.executable, starts=str(self.folder / "starts"), code=code))
         plugin.chmod(0o700)
-        self.logs_in_as({"exec": {"apiVersion": "client.authentication.k8s.io/v1beta1", "command": "./login"}})
+        self.logs_in_as({"exec": {"apiVersion": "client.authentication.k8s.io/v1beta1", "command": f"./{name}"}})
 
     def run(self, *words: str) -> subprocess.CompletedProcess[str]:
         """Run `gondolier` or `kubectl`, without a terminal."""
@@ -199,6 +202,19 @@ def test_the_console_stays_for_a_plugin_that_asks_nothing(user: User) -> None:
         assert screen.shows("witness").count(_ALTERNATE_SCREEN) == 1
 
 
+@pytest.mark.parametrize("killed", [False, True], ids=["quit", "killed"])
+def test_a_plugin_that_waits_for_a_browser_ends_with_the_console(user: User, killed: bool) -> None:
+    user.has_plugin("print(f'Open pid-{os.getpid()}-', file=sys.stderr, flush=True)\nimport time; time.sleep(600)")
+    with user.at_terminal() as screen:
+        screen.shows("pid-")
+        command_line = Path("/proc", screen.shows("-"), "cmdline")
+        assert command_line.read_bytes()
+        screen.process.kill() if killed else screen.type("\x11")
+        screen.status()
+        with suppress(FileNotFoundError, ProcessLookupError):
+            _until(lambda: not command_line.read_bytes())
+
+
 @pytest.mark.parametrize("way", _ASKS)
 def test_a_command_gives_the_terminal_to_a_plugin_that_asks(user: User, way: str) -> None:
     user.has_plugin(_ASKS[way])
@@ -265,6 +281,32 @@ def test_kubectl_goes_on_with_the_tokens_that_gondolier_saved(user: User, issuer
     user.logs_in_as(issuer.provider())
     assert user.run("gondolier", "why", PLACE).returncode == 0
     assert (user.run("kubectl", "get", "--raw=/api/v1/pods").returncode, len(issuer.refreshes)) == (0, before + 1)
+
+
+async def test_another_program_uses_the_login_without_repeating_it(user: User, issuer: Issuer) -> None:
+    async def whom_kubectl_gets() -> str:
+        async with Cluster(read_contexts([user.kubeconfig]).by_name["prod"]).kubeconfig_file() as (path, _):
+            words = "auth", "whoami", f"--kubeconfig={path}", f"--cache-dir={user.folder}"
+            return user.run("kubectl", *words, "-o=jsonpath={.status.userInfo.username}").stdout
+
+    user.has_plugin(_GOOD)
+    assert (await whom_kubectl_gets(), user.starts) == ("kim", 1)
+    pair = {name: base64.b64decode(value).decode() for name, value in user.config["users"][0]["user"].items()}
+    status = {"clientCertificateData": pair["client-certificate-data"], "clientKeyData": pair["client-key-data"]}
+    user.has_plugin(f"status = {status!r}", "certificate")
+    assert (await whom_kubectl_gets(), user.starts) == ("admin", 2)
+    user.logs_in_as(issuer.provider())
+    assert await whom_kubectl_gets() == "ivan"
+    assert read_provider(user.kubeconfig, "me")["refresh-token"] == issuer.refresh_token
+
+
+def test_a_command_says_why_a_kubeconfig_cannot_be_read(user: User) -> None:
+    user.kubeconfig.write_text("contexts: 3\n")
+    failed = user.run("gondolier", "why", PLACE)
+    assert (failed.returncode, f"{user.kubeconfig}: line 1: found a single value as `contexts`" in failed.stderr) == (
+        5,
+        True,
+    )
 
 
 def test_both_respect_the_same_lock(user: User, issuer: Issuer) -> None:
