@@ -68,7 +68,7 @@ class EnvironmentContext:
     For a plan, machines can be `assumed_gone` that are to be replaced. `as_installed` is set by `keep_as_installed`.
     `record_at_opening` lets a run find out that another one has deployed a document in the meantime.
     `replacing` is the machine that an action wants replaced, until its run has stored that. `only` are the nodes
-    that an upgrade takes first, empty for all.
+    that an upgrade takes first, empty for all. `rendered` has the objects of releases whose images must be known.
     """
 
     def __init__(
@@ -101,6 +101,7 @@ class EnvironmentContext:
         self.as_installed: AsInstalled | None = None
         self.only: frozenset[str] = frozenset()
         self.replacing: MachineRecord | None = None
+        self.rendered: dict[str, list[dict[str, object]]] = {}
         self.facts: dict[str, HostFacts] = {}
         self.clusters: dict[str, ClusterContext] = {}
         self.hosts: dict[str, HostContext] = {}

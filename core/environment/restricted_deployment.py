@@ -16,7 +16,7 @@ from core.providers.base import CloudMachine
 from core.store.store import Store
 from core.support.errors import Refusal
 
-_PRUNING = frozenset({"remove", "removed", "apply", "claims", *(addon.name for addon in ADDONS)})
+_PRUNING = frozenset({"remove", "removed", "apply", "release", "claims", *(addon.name for addon in ADDONS)})
 """The phases that delete components, claims or objects that are no longer declared."""
 
 _ONLY = "only"

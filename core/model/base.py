@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from difflib import get_close_matches
-from typing import Annotated, TypeVar
+from typing import Annotated, Any, TypeVar
 
-from pydantic import AfterValidator, BaseModel, ConfigDict, Strict
+from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Strict
 from pydantic_core import PydanticCustomError
 
 CUSTOM_ERROR = "sentence"
@@ -32,6 +32,9 @@ Number = Annotated[float, Strict()]
 
 Boolean = Annotated[bool, Strict()]
 """A boolean; words and numbers are not converted."""
+
+EMPTY_IF_NULL = BeforeValidator(lambda value: {} if value is None else value, dict[str, Any] | None)
+"""For a mapping of which only the field's name may be left."""
 
 
 _JOINERS = "\u200c\u200d"

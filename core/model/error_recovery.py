@@ -27,6 +27,7 @@ _PLACEHOLDERS: dict[str, Any] = {
     "version": VERSIONS[-1],
     "cluster": "unread",
     "image": "unread",
+    "chart": "unread",
     "port": 1,
 }
 """Replacements for invalid required fields; contradictions that involve them are not reported."""

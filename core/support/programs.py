@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
-from asyncio.subprocess import DEVNULL, PIPE
+from asyncio.subprocess import DEVNULL, PIPE, STDOUT
 from collections.abc import AsyncGenerator, Collection, Mapping
 from contextlib import nullcontext
 from dataclasses import dataclass
@@ -27,7 +27,13 @@ class Completed:
 
 
 async def run(
-    *command: str, stdin: str | None = None, check: bool = True, timeout: float = 60, writes: Path | None = None
+    *command: str,
+    stdin: str | None = None,
+    check: bool = True,
+    timeout: float = 60,
+    writes: Path | None = None,
+    environment: Mapping[str, str] | None = None,
+    keep_open: Collection[int] = (),
 ) -> Completed:
     """Run a local program and wait for it; its arguments must not contain secrets.
 
@@ -36,12 +42,14 @@ async def run(
         check: raise an error if the exit status is not 0.
         timeout: seconds until the program is killed.
         writes: a folder that the program fills; the timeout runs only while it does not grow.
+        environment: additional environment variables.
+        keep_open: file descriptors that the program inherits.
 
     Raises:
         Trouble: the program is not installed, or it failed and `check` is set.
         Transient: it did not finish in time.
     """
-    process = await _start(command, stdin is not None)
+    process = await _start(command, DEVNULL if stdin is None else PIPE, PIPE, environment or {}, keep_open)
     try:
         async with Deadline(timeout), watching(folder_size(writes)) if writes else nullcontext():
             out, err = await process.communicate(stdin.encode() if stdin is not None else None)
@@ -67,7 +75,7 @@ async def lines(
     Raises:
         Trouble: the program is not installed, or failed; the message contains its last lines.
     """
-    process = await _start_piped(command, environment or {}, keep_open)
+    process = await _start(command, DEVNULL, STDOUT, environment or {}, keep_open)
     assert process.stdout is not None
     tail: list[str] = []
     try:
@@ -89,24 +97,15 @@ def failure(command: Collection[str], completed: Completed) -> Trouble:
     return Trouble(f"`{_shorten(command)}` failed with status {completed.status}{details}", where="this machine")
 
 
-async def _start(command: tuple[str, ...], with_input: bool) -> asyncio.subprocess.Process:
-    try:
-        return await asyncio.create_subprocess_exec(
-            *command, stdin=PIPE if with_input else DEVNULL, stdout=PIPE, stderr=PIPE, umask=_UMASK
-        )
-    except FileNotFoundError as error:
-        raise _not_installed(command[0]) from error
-
-
-async def _start_piped(
-    command: tuple[str, ...], environment: Mapping[str, str], keep_open: Collection[int]
+async def _start(
+    command: tuple[str, ...], stdin: int, stderr: int, environment: Mapping[str, str], keep_open: Collection[int]
 ) -> asyncio.subprocess.Process:
     try:
         return await asyncio.create_subprocess_exec(
             *command,
-            stdin=DEVNULL,
+            stdin=stdin,
             stdout=PIPE,
-            stderr=asyncio.subprocess.STDOUT,
+            stderr=stderr,
             env={**os.environ, **environment},
             pass_fds=tuple(keep_open),
             umask=_UMASK,

@@ -1,4 +1,4 @@
-"""Deploys the user's applications: pods and raw manifests in clusters, containers on Docker hosts.
+"""Deploys the user's applications: pods, raw manifests and Helm releases in clusters, containers on Docker hosts.
 
-The modules here are shared by these three; nothing in this package creates machines or clusters.
+The modules here are shared by all of them; nothing in this package creates machines or clusters.
 """

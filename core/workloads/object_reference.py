@@ -15,6 +15,12 @@ _CLUSTER_WIDE = (
     "StorageClass",
     "ClusterRole",
     "ClusterRoleBinding",
+    "CSIDriver",
+    "IngressClass",
+    "PriorityClass",
+    "RuntimeClass",
+    "MutatingWebhookConfiguration",
+    "ValidatingWebhookConfiguration",
 )
 """Common kinds that have no namespace to name in messages."""
 

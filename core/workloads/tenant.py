@@ -18,6 +18,9 @@ MANIFEST = "gondolier.io/manifest"
 BY_HAND = "by.hand"
 """The value of that label for objects created through the Python interface; no component can have this name."""
 
+RELEASES = "helm.releases"
+"""Its value for the inventory of Helm releases, and for the namespaces that were created for them."""
+
 ENVIRONMENT = "gondolier.io/environment"
 """Label of all objects of an environment in a shared cluster."""
 

@@ -33,6 +33,7 @@ from core.model.schema.node_groups import ControlPlane, Gateways, NodeGroup, Poo
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.providers import InventoryMachine, Kubeconfig, Nspawn, OpenStack
 from core.model.schema.registry import Registry
+from core.model.schema.release import HelmRelease
 from core.simulator.faults import KINDS
 from tests.kubernetes.lab import document
 from tests.manual.key_table import BEGIN, END, key_table
@@ -54,6 +55,7 @@ _FIELDS: tuple[tuple[str, str, type[BaseModel]], ...] = (
     ("KubernetesCluster", "api.oidc.", Oidc),
     ("KubernetesPod", "", KubernetesPod),
     ("KubernetesManifest", "", KubernetesManifest),
+    ("HelmRelease", "", HelmRelease),
     ("Application", "", Application),
     ("Application", "ports[].", ApplicationPort),
     ("nspawn", "", Nspawn),

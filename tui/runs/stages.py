@@ -91,6 +91,8 @@ _STEPS: Mapping[str, Mapping[str, str]] = {
         "registry": "registry credentials",
         "docker-images": "pull images with Docker",
         "apply": "apply the manifests",
+        "release": "install or upgrade the chart",
+        "release-ready": "chart is ready",
         "services": "Services",
         "publish": "publish ports",
         "claims": "volume claims",

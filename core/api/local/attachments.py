@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import shutil
+import tempfile
+import zlib
 from collections.abc import Collection, Iterator
 from pathlib import Path
 
@@ -12,6 +14,7 @@ from core.model.document import DocumentError, parse
 from core.store.home import expand_path
 from core.support.errors import Refusal, Trouble
 from core.support.programs import run
+from core.support.tar import tarfile
 
 MAX_BYTES = 32_000_000
 MAX_ENTRIES = 10_000
@@ -26,6 +29,8 @@ _KUSTOMIZATIONS = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 _CHART = "Chart.yaml"
 _BUILD_SECONDS = 300.0
 
+_Files = tuple[tuple[str, bytes], ...]
+
 
 async def read_attachments(text: str, file: Path | None, skip: Collection[str] = ()) -> dict[str, Attachment]:
     """What to send with a document: all its paths that have no digest and are not in `skip`.
@@ -37,8 +42,11 @@ async def read_attachments(text: str, file: Path | None, skip: Collection[str] =
         declared = await asyncio.to_thread(parse, text)
     except DocumentError:
         return {}
-    unread = {named.path: named for named in named_paths(declared) if named.path not in declared.attachments}
-    return {path: await _attachment(named, file) for path, named in unread.items() if path not in skip}
+    unread: dict[str, NamedPath] = {}
+    for named in named_paths(declared):
+        if named.path not in declared.attachments and named.path not in skip:
+            unread.setdefault(named.path, named)
+    return {path: await _attachment(named, file) for path, named in unread.items()}
 
 
 def unread_paths(text: str, file: Path | None) -> list[str]:
@@ -53,7 +61,9 @@ def _resolved(path: str, file: Path | None) -> Path:
 
 async def _attachment(named: NamedPath, file: Path | None) -> Attachment:
     try:
-        return Attachment(await _Reader(_resolved(named.path, file), file).manifests())
+        reader = _Reader(_resolved(named.path, file), file)
+        read = {"manifests": reader.manifests, "chart": reader.chart, "values": reader.values}[named.role]
+        return Attachment(await read())
     except Trouble as trouble:
         return Attachment(trouble=trouble.what, fix=trouble.fix)
     except OSError as error:
@@ -69,12 +79,48 @@ class _Reader:
         self._seen = {document.resolve()} if document else set[Path]()
         self._size = 0
 
-    async def manifests(self) -> tuple[tuple[str, bytes], ...]:
+    async def manifests(self) -> _Files:
         """A file, or those in a folder and its subfolders; for a kustomization, its output."""
         if self._root.name in _KUSTOMIZATIONS and self._root.is_file():
             return (("", self._counted(await _build(self._root.parent))),)
         sources = await asyncio.to_thread(list, self._sources(self._root)) if self._root.is_dir() else [self._root]
         return tuple([await self._manifest(source) for source in sources])
+
+    async def values(self) -> _Files:
+        if self._root.is_dir():
+            raise Refusal("which is a folder", fix="a file with values")
+        return (("", await asyncio.to_thread(self._content, self._root)),)
+
+    async def chart(self) -> _Files:
+        """The files of a chart's archive; Helm makes one of a folder, and so follows its .helmignore."""
+        if self._root.is_file():
+            return await asyncio.to_thread(self._unpacked, self._root)
+        if not (self._root / _CHART).is_file():
+            fix = "the path of a chart's folder or archive, or a chart's name with `repository` and `version`"
+            raise Refusal(f"and there is no {self._root / _CHART}", fix=fix)
+        if not shutil.which("helm"):
+            raise Refusal("which is a chart's folder", fix="one on a computer with `helm`")
+        with tempfile.TemporaryDirectory() as folder:
+            allowed = "a chart that `helm package` accepts; `helm dependency build` fetches its dependencies"
+            await _output(("helm", "package", "--destination", folder), self._root, allowed)
+            return await asyncio.to_thread(self._unpacked, next(Path(folder).iterdir()))
+
+    def _unpacked(self, archive: Path) -> _Files:
+        try:
+            with tarfile.open(archive, "r:gz") as opened:
+                files = dict(self._members(opened))
+        except (tarfile.TarError, EOFError, zlib.error):
+            files = {}
+        if _CHART not in files:
+            raise Refusal("which is not a chart's archive", fix="a chart's folder, or what `helm package` writes")
+        return tuple(files.items())
+
+    def _members(self, archive: tarfile.TarFile) -> Iterator[tuple[str, bytes]]:
+        """Like Helm, leave out the folder that has all of them."""
+        for count, member in enumerate(archive, 1):
+            _limit_entries(count)
+            if member.isfile() and (content := archive.extractfile(member)):
+                yield member.name.partition("/")[2], self._counted(content.read(MAX_BYTES + 1))
 
     async def _manifest(self, source: Path) -> tuple[str, bytes]:
         name = "" if source == self._root else source.relative_to(self._root).as_posix()
@@ -88,7 +134,7 @@ class _Reader:
             yield folder
             return
         if (folder / _CHART).is_file():
-            raise Refusal(f"and {folder} is a Helm chart", fix="manifests, such as the output of `helm template`")
+            raise Refusal(f"and {folder} is a Helm chart", fix="manifests; a chart belongs in a HelmRelease")
         for entry in self._entries(folder):
             if entry.is_dir():
                 yield from self._sources(entry)
@@ -101,8 +147,7 @@ class _Reader:
         for entry in sorted(folder.iterdir()):
             if not entry.name.startswith(".") and (target := entry.resolve()) not in self._seen:
                 self._seen.add(target)
-                if len(self._seen) > MAX_ENTRIES:
-                    raise Refusal(f"which has more than {MAX_ENTRIES} files and folders", fix=f"at most {MAX_ENTRIES}")
+                _limit_entries(len(self._seen))
                 yield entry
 
     def _content(self, file: Path) -> bytes:
@@ -118,6 +163,11 @@ class _Reader:
         return content
 
 
+def _limit_entries(count: int) -> None:
+    if count > MAX_ENTRIES:
+        raise Refusal(f"which has more than {MAX_ENTRIES} files and folders", fix=f"at most {MAX_ENTRIES}")
+
+
 async def _build(folder: Path) -> bytes:
     """The output of a kustomization; `kubectl` has kustomize built in, but often an older one."""
     command = next(
@@ -125,7 +175,10 @@ async def _build(folder: Path) -> bytes:
     )
     if not command:
         raise Refusal(f"and {folder} is a kustomization", fix="one on a computer with `kubectl` or `kustomize`")
-    allowed = f"a kustomization that `{' '.join(command)}` builds"
+    return await _output(command, folder, f"a kustomization that `{' '.join(command)}` builds")
+
+
+async def _output(command: tuple[str, ...], folder: Path, allowed: str) -> bytes:
     try:
         completed = await run(*command, str(folder), check=False, timeout=_BUILD_SECONDS)
     except Trouble as trouble:

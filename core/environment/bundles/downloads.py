@@ -78,7 +78,7 @@ def pod_images(context: EnvironmentContext, cluster: ClusterContext, extra_image
 
 
 def declared_containers(context: EnvironmentContext, cluster: ClusterContext) -> list[dict[str, Any]]:
-    """The containers of the document's pods and manifests in a cluster, each with its image."""
+    """The containers of the document's pods, manifests and rendered releases in a cluster, each with its image."""
     declared = context.environment
     containers = [
         {"image": application.image} for pod in declared.pods(cluster.name) for application in pod.applications
@@ -86,7 +86,8 @@ def declared_containers(context: EnvironmentContext, cluster: ClusterContext) ->
     containers += [
         container for component in declared.manifests(cluster.name) for container in containers_in(component.manifests)
     ]
-    return containers
+    rendered = [context.rendered.get(release.name) for release in declared.releases(cluster.name)]
+    return [*containers, *containers_in(rendered)]
 
 
 def _loadable_image(container: Mapping[str, Any]) -> str:

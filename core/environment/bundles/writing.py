@@ -9,6 +9,7 @@ from pathlib import Path
 from core.api.home.artifacts import BundleOptions
 from core.cluster.spec.trusted_authorities import authority_host, read_authorities
 from core.engine.step import Report
+from core.environment.applications.charts import charts_of, render_charts
 from core.environment.artifacts import open_artifacts
 from core.environment.bundles.downloads import Downloads, required_downloads
 from core.environment.context import EnvironmentContext
@@ -37,12 +38,12 @@ async def make_bundle(context: EnvironmentContext, file: Path, options: BundleOp
     if context.cloud.simulated or not (context.clusters or context.hosts):
         raise Refusal("it has no real machines, so it needs no bundle", where=context.name)
     index = Index(options.arch, local_system() if options.packages else "", tuple(map(full_name, options.further)))
+    charts = await _charts(context, report)
     downloads = required_downloads(context, index.further)
     # Beside the bundle, where there must be space anyway.
     with scratch_directory(file.absolute().parent) as folder:
-        files = await _images(downloads, options.arch, folder, report) | await _programs(
-            context, downloads, options.arch, report
-        )
+        files = charts | await _images(downloads, options.arch, folder, report)
+        files |= await _programs(context, downloads, options.arch, report)
         if options.packages:
             report(f"downloading packages of {index.system}: {', '.join(sorted(downloads.packages))}")
             files |= await download_packages(sorted(downloads.packages), options.arch, folder / "apt")
@@ -53,7 +54,19 @@ async def make_bundle(context: EnvironmentContext, file: Path, options: BundleOp
         f"{sum(name.endswith('.deb') for name in files)} packages of {index.system}" if index.system else "no packages"
     )
     counts = f"{len(downloads.artifacts)} programs, {len(downloads.images)} images and {packages} for {options.arch}"
+    counts = f"{len(charts)} {'chart' if len(charts) == 1 else 'charts'}, {counts}" if charts else counts
     return f"{file}: {counts}, {file.stat().st_size / 1e6:.0f} MB\nSHA-256 {digest}"
+
+
+async def _charts(context: EnvironmentContext, report: Report) -> dict[str, Path]:
+    """The charts that are downloaded; all are rendered, for their images."""
+    charts, files = charts_of(context, bundled=False), {}
+    for release in (release for release in context.environment.releases() if not release.is_local):
+        report(f"downloading the chart {release.source}")
+        files[charts.member(release)] = await charts.archive(release)
+    for cluster in context.clusters:
+        await render_charts(context, charts, cluster)
+    return files
 
 
 async def _programs(context: EnvironmentContext, downloads: Downloads, arch: str, report: Report) -> dict[str, Path]:

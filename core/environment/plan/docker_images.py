@@ -35,7 +35,7 @@ from core.workloads.docker.labels import Owner
 
 PHASE = "docker-images"
 
-_CREATE_PODS = ("apply", "workload")
+_CREATE_PODS = ("apply", "release", "workload")
 
 _HELD = "gondolier.io/image"
 """Label of a container that holds an image: the image's name."""

@@ -32,6 +32,7 @@ from core.cluster.updates.upgrade import is_upgrade, with_upgrade
 from core.engine.plan import PlannedStep, plan
 from core.engine.step import Graph, Step
 from core.environment.access.logins import refuse_unusable_keys
+from core.environment.applications.charts import require_charts
 from core.environment.applications.workload_contexts import workload_context
 from core.environment.backups.volumes.restore_request import VolumeRestore, refuse_unfinished_volumes
 from core.environment.backups.volumes.restore_steps import with_volume_restore
@@ -53,6 +54,7 @@ from core.environment.plan.docker_images import after_docker_images, with_docker
 from core.environment.plan.existing_cluster import existing_cluster_steps
 from core.environment.plan.missing_programs import refuse_missing_programs
 from core.environment.plan.published import published_steps
+from core.environment.plan.releases import manifest_and_release_steps, with_release_order
 from core.environment.plan.removal import removed_component_steps
 from core.environment.plan.replacements import (
     has_replacement_request,
@@ -66,9 +68,9 @@ from core.model.checks.addons import ingress_ports
 from core.model.schema.declaration import declared_machines
 from core.providers.base import Obstacle
 from core.support.errors import Refusal, Trouble
-from core.workloads.manifests.steps import manifest_steps
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.steps import pod_steps
+from core.workloads.releases.steps import before_releases
 
 _QUORUM_CHECKS, _RETRY_PAUSE = 3, 2.0
 """How often etcd is checked before a membership change is refused, and the seconds between two checks."""
@@ -124,21 +126,21 @@ async def _cluster_steps(context: EnvironmentContext, cluster: ClusterContext) -
 
 
 async def _with_other_components(context: EnvironmentContext, of_clusters: Sequence[Step]) -> list[Step]:
-    """The steps of the clusters, with those of the provider's network, Docker hosts, add-ons, manifests and pods."""
+    """The steps of the clusters, with those of the provider's network, Docker hosts, add-ons and applications."""
     existing = existing_cluster_steps(context, context.existing) if context.existing else []
     steps = with_network_step(context, [*existing, *of_clusters, *all_host_steps(context)])
     for cluster in context.clusters.values():
         workloads = workload_context(context, cluster)
-        raw = manifest_steps(workloads, _before_pods(cluster))
+        raw = manifest_and_release_steps(context, workloads, _before_pods(cluster))
         # Pods may need raw objects, such as storage classes and service accounts.
         pods = _after_new_workers(
-            cluster, ready_after_known_nodes(cluster, pod_steps(workloads, frozenset({raw[-1].id})))
+            cluster, ready_after_known_nodes(cluster, pod_steps(workloads, frozenset({before_releases(raw).id})))
         )
         pods = _after_forced_drains(cluster, workloads, pods)
         steps += after_docker_images(cluster, await with_addons(cluster, workloads, raw, pods))
         steps += published_steps(context, cluster)
         steps += _open_ports(context, cluster)
-    return with_volume_steps(context, steps)
+    return with_release_order(context.environment, context.clusters, with_volume_steps(context, steps))
 
 
 async def planned_steps(
@@ -241,6 +243,7 @@ async def _check_document(context: EnvironmentContext) -> None:
     refuse_unreadable(context.environment)
     refuse_unfinished_volumes(context)
     await refuse_unusable_keys(context.environment)
+    await require_charts(context)
     if context.existing is not None:
         await context.existing.require_namespace()
 

@@ -16,6 +16,7 @@ from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts.steps import host_status, probe_host
 from core.environment.status.addons import addon_conditions
 from core.environment.status.manifests import cluster_unavailable, manifest_status, probe_manifest
+from core.environment.status.releases import probe_release, release_status
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.rows import PodRow
@@ -25,6 +26,7 @@ from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.components import Component
 from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.pod import KubernetesPod
+from core.model.schema.release import HelmRelease
 from core.providers.machine_context import MachineContext, Node
 from core.store.environments import EnvironmentRecord
 from core.support.errors import Trouble, Unknown
@@ -62,6 +64,8 @@ def _unprobed_status(component: Component, unknown: ConditionStatus) -> Componen
         return _pod_status(with_known_replicas(component), (unknown,), ())
     if isinstance(component, KubernetesManifest):
         return manifest_status(component, unknown)
+    if isinstance(component, HelmRelease):
+        return release_status(component, unknown)
     return host_status(component, (unknown,))
 
 
@@ -88,8 +92,10 @@ async def live_status(context: EnvironmentContext, record: EnvironmentRecord) ->
 
 def _in_namespace(components: Sequence[ComponentStatus], namespace: str) -> tuple[ComponentStatus, ...]:
     """The components, those that have objects in a cluster with their namespace."""
-    hosted = (KubernetesPod.__name__, KubernetesManifest.__name__)
-    return tuple(replace(part, namespace=namespace) if part.kind in hosted else part for part in components)
+    hosted = (KubernetesPod.__name__, KubernetesManifest.__name__, HelmRelease.__name__)
+    return tuple(
+        replace(part, namespace=part.namespace or namespace) if part.kind in hosted else part for part in components
+    )
 
 
 async def _probe_component(context: EnvironmentContext, component: Component) -> ComponentStatus:
@@ -100,6 +106,8 @@ async def _probe_component(context: EnvironmentContext, component: Component) ->
         return await _probe_pod(context, component)
     if isinstance(component, KubernetesManifest):
         return await probe_manifest(context, component)
+    if isinstance(component, HelmRelease):
+        return await probe_release(context, component)
     host = context.hosts[component.name]
     return await _with_reboots(context, host, [host.node], probe_host(host))
 

@@ -119,10 +119,10 @@ def _document_with(store: Store, entry: TrashEntry, file: Path) -> str:
 
 
 def _merged(current: Environment | None, former: Environment, cluster: str) -> Environment:
-    """The current declaration with the former cluster, and with its pods and manifests whose names are free."""
+    """The current declaration with the former cluster, and with those components in it whose names are free."""
     components = current.components if current else ()
     used_names = {component.name for component in components}
-    inside = {component.name for component in former.manifests(cluster)} | {pod.name for pod in former.pods(cluster)}
+    inside = {component.name for component in former.components if getattr(component, "cluster", "") == cluster}
     added = [component for component in former.components if component.name in {cluster, *(inside - used_names)}]
     merged = (current or former).model_copy(update={"components": (*components, *added)})
     digests = former.attachments | merged.attachments

@@ -43,15 +43,14 @@ def identity(manifest: Mapping[str, Any]) -> Identity:
     )
 
 
-def value_secrets(*releases: Release) -> KnownSecrets:
+def value_secrets(*releases: Release, also: Iterable[str] = ()) -> KnownSecrets:
     """The secrets among the values of revisions, which a template may write anywhere into a manifest.
 
-    Not a short word such as "postgres": it is in the names of objects and images, too.
+    Not a short word such as "postgres": it is in the names of objects and images, too. `also` are further secrets.
     """
     secrets = secrets_in([_all_values(release) for release in releases])
-    return KnownSecrets(
-        secret for secret in secrets if not (secret.isalpha() and secret.islower() and len(secret) < 12)
-    )
+    distinctive = (secret for secret in secrets if not (secret.isalpha() and secret.islower() and len(secret) < 12))
+    return KnownSecrets([*distinctive, *also])
 
 
 def notes_text(release: Release, *, reveal: bool) -> str:

@@ -7,9 +7,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property, lru_cache
 
-from core.model.attachments.content import Content, ContentOf, Objects
+from core.model.attachments.content import ChartFiles, Content, ContentOf, Objects, Values
 from core.model.attachments.manifest_files import Located, ManifestFile, read_manifest_file
-from core.model.attachments.paths import Attachment, Attachments, NamedPath, named_paths
+from core.model.attachments.paths import Attachment, Attachments, NamedPath, Role, named_paths
+from core.model.attachments.values import read_values_file
 from core.model.base import Path, dotted_path
 from core.model.checks.host_paths import forbidden_paths, mounted_by_objects
 from core.model.checks.manifests import Reference, reference
@@ -18,6 +19,8 @@ from core.model.parsing.yaml_reader import Tree, read
 from core.model.problem import DocumentError, Problem
 from core.model.schema.declaration import Declaration
 from core.model.schema.manifest import KubernetesManifest
+
+_TYPES: dict[Role, type[Content]] = {"manifests": Objects, "chart": ChartFiles, "values": Values}
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,35 +58,44 @@ class _Check:
         self._submission = submission
         self._stored = stored
         self._host_paths = host_paths
+        self._roles: dict[str, Role] = {}
         self.contents: dict[str, Content] = {}
         self.objects: dict[str, list[Located]] = {}
         self.problems: list[Problem] = []
 
     def add(self, named: NamedPath) -> None:
         attachment = self._submission.attachments.get(named.path)
-        if digest := self._submission.declaration.attachments.get(named.path):
+        if (role := self._roles.setdefault(named.path, named.role)) != named.role:
+            self._report(named, f"which is also named as {role}", "a path for one purpose")
+        elif digest := self._submission.declaration.attachments.get(named.path):
             self._add_stored(named, self._stored(digest))
         elif attachment is None:
             self._report(named, "whose content was not sent", "a document that is saved with `gondolier apply FILE`")
         elif attachment.trouble:
             self._report(named, attachment.trouble, attachment.fix)
+        elif named.role == "chart":
+            self.contents[named.path] = ChartFiles(dict(sorted(attachment.files)))
+        elif named.role == "values":
+            data = dict(attachment.files).get("", b"")
+            self.contents[named.path], problems = read_values_file(self._place(named), data)
+            self.problems += problems
         else:
             self._add_manifests(named, attachment)
 
     def _add_stored(self, named: NamedPath, content: Content | None) -> None:
-        if content is None:
+        if not isinstance(content, _TYPES[named.role]):
             allowed = "no digest for this path, so that its files are read"
             actual = "a digest whose content this home does not have"
             self.problems.append(self._problem(("attachments", named.path), actual, allowed))
             return
         self.contents[named.path] = content
-        self.objects[named.path] = [self._in_document(named.field, manifest) for manifest in content.objects]
-        for mistake in forbidden_paths(mounted_by_objects(content.objects), self._host_paths):
+        objects = content.objects if isinstance(content, Objects) else ()
+        self.objects[named.path] = [self._in_document(named.field, manifest) for manifest in objects]
+        for mistake in forbidden_paths(mounted_by_objects(objects), self._host_paths):
             self._report(named, f"which mounts {mistake.found}", mistake.allowed)
 
     def _add_manifests(self, named: NamedPath, attachment: Attachment) -> None:
-        place = posixpath.join(posixpath.dirname(self._submission.file), named.path)
-        files = _manifest_files(named.path if named.path.startswith("~") else place, attachment, self._host_paths)
+        files = _manifest_files(self._place(named), attachment, self._host_paths)
         objects = self.objects[named.path] = [located for file in files for located in file.objects]
         problems = [problem for file in files for problem in file.problems]
         self.problems += problems
@@ -109,6 +121,11 @@ class _Check:
                 yield from ((component, located) for path in component.files for located in self.objects.get(path, ()))
                 for path, manifest in component.inline_objects(("components", index)):
                     yield component, self._in_document((*path, "metadata", "name"), manifest)
+
+    def _place(self, named: NamedPath) -> str:
+        """A path as the user would write it where the document's file has its name."""
+        folder = "" if named.path.startswith("~") else posixpath.dirname(self._submission.file)
+        return posixpath.normpath(posixpath.join(folder, named.path))
 
     def _in_document(self, field: Path, manifest: dict[str, object]) -> Located:
         return Located(manifest, self._submission.file, self._tree.line(field), dotted_path(field))

@@ -15,7 +15,19 @@ class Objects(msgspec.Struct, frozen=True, tag="manifests"):
     objects: tuple[dict[str, Any], ...]
 
 
-Content = Objects
+class ChartFiles(msgspec.Struct, frozen=True, tag="chart"):
+    """The files of a chart by their paths in it, sorted."""
+
+    files: dict[str, bytes]
+
+
+class Values(msgspec.Struct, frozen=True, tag="values"):
+    """The values in a file for a chart."""
+
+    values: dict[str, Any]
+
+
+Content = Objects | ChartFiles | Values
 
 ContentOf = Callable[[str], Content | None]
 """The stored content with a digest, None if there is none."""
@@ -26,7 +38,8 @@ def encode(content: Content) -> bytes:
 
 
 def decode(encoded: bytes) -> Content:
-    return msgspec.json.decode(encoded, type=Content)
+    content: Content = msgspec.json.decode(encoded, type=Content)
+    return content
 
 
 def digest_of(encoded: bytes) -> str:

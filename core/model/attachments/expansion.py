@@ -1,11 +1,11 @@
-"""Puts the stored content of a document's paths into its components."""
+"""Puts the stored objects of a document's files into its manifests."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from typing import TypeVar
 
-from core.model.attachments.content import Content
+from core.model.attachments.content import Content, Objects
 from core.model.checks.manifests import reference
 from core.model.schema.components import Component
 from core.model.schema.declaration import Declaration
@@ -15,10 +15,7 @@ AnyDeclaration = TypeVar("AnyDeclaration", bound=Declaration)
 
 
 def with_contents(declaration: AnyDeclaration, contents: Mapping[str, Content]) -> AnyDeclaration:
-    """The declaration in which `manifests` has all objects of a component, each once, and no Lists.
-
-    `contents` are by path; a path that is missing there adds nothing.
-    """
+    """The declaration in which `manifests` has all objects of a component, each once, and no Lists."""
     components = tuple(_expanded(component, contents) for component in declaration.components)
     return declaration.model_copy(update={"components": components})
 
@@ -26,7 +23,8 @@ def with_contents(declaration: AnyDeclaration, contents: Mapping[str, Content]) 
 def _expanded(component: Component, contents: Mapping[str, Content]) -> Component:
     if not isinstance(component, KubernetesManifest):
         return component
-    objects = [manifest for path in component.files if path in contents for manifest in contents[path].objects]
+    files = (contents[path] for path in component.files)
+    objects = [manifest for content in files if isinstance(content, Objects) for manifest in content.objects]
     objects += (manifest for _, manifest in component.inline_objects())
     unique = {reference(manifest, ""): manifest for manifest in objects}
     return component.model_copy(update={"manifests": tuple(unique.values())})

@@ -9,8 +9,9 @@ from typing import Literal
 from core.model.base import Path
 from core.model.schema.declaration import Declaration
 from core.model.schema.manifest import KubernetesManifest
+from core.model.schema.release import HelmRelease
 
-Role = Literal["manifests"]
+Role = Literal["manifests", "chart", "values"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,3 +42,8 @@ def named_paths(declaration: Declaration) -> Iterator[NamedPath]:
         if isinstance(component, KubernetesManifest):
             for position, path in enumerate(component.files):
                 yield NamedPath(("components", index, "files", position), path, "manifests")
+        elif isinstance(component, HelmRelease):
+            if component.is_local:
+                yield NamedPath(("components", index, "chart"), component.chart, "chart")
+            for position, path in enumerate(component.values_files):
+                yield NamedPath(("components", index, "values_files", position), path, "values")

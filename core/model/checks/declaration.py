@@ -12,12 +12,14 @@ from core.model.checks.gateway_address import shared_address_contradictions
 from core.model.checks.ingress_hosts import port_host_contradictions
 from core.model.checks.machine_names import machine_name_contradictions
 from core.model.checks.manifests import manifest_contradictions, repeated_objects
+from core.model.checks.releases import release_contradictions, repeated_releases
 from core.model.contradiction import Contradiction, repeated
 from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.declaration import Declaration
 from core.model.schema.docker_host import DockerStandaloneHost
 from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.pod import KubernetesPod
+from core.model.schema.release import HelmRelease
 from core.model.schema.scope import Scope
 
 
@@ -30,6 +32,7 @@ def contradictions(declaration: Declaration) -> list[Contradiction]:
         *_check_component_names(declaration),
         *_check_components(declaration),
         *repeated_objects(_manifests(declaration), declaration.provider.namespace_of_pods),
+        *repeated_releases(declaration),
         *port_host_contradictions(declaration),
         *shared_address_contradictions(declaration),
         *addon_contradictions(declaration),
@@ -60,6 +63,9 @@ def _check_components(declaration: Declaration) -> Iterator[Contradiction]:
             yield from pod_contradictions(component, base_path)
         elif isinstance(component, DockerStandaloneHost):
             yield from host_contradictions(component, base_path, declaration.provider)
+        elif isinstance(component, HelmRelease):
+            yield from _check_cluster_reference(declaration, component, base_path)
+            yield from release_contradictions(component, base_path)
         else:
             yield from _check_cluster_reference(declaration, component, base_path)
             yield from manifest_contradictions(component, base_path)
@@ -79,7 +85,7 @@ def _manifests(declaration: Declaration) -> list[tuple[Path, KubernetesManifest]
 
 
 def _check_cluster_reference(
-    declaration: Declaration, pod: KubernetesPod | KubernetesManifest, base_path: Path
+    declaration: Declaration, pod: KubernetesPod | KubernetesManifest | HelmRelease, base_path: Path
 ) -> Iterator[Contradiction]:
     cluster_names = [cluster.name for cluster in declaration.clusters()]
     provider: Path = ("provider", "kind")

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 _SECRETS = frozenset({"credentials", "passphrase", "sudo_password"})
 """Fields that refer to a secret; an invalid value may be the secret itself."""
 
-_HIDDEN = _SECRETS | {"env"}
+_HIDDEN = _SECRETS | {"env", "login", "values"}
 """Fields that may contain a secret, intentionally or by mistake."""
 
 _MAX_LENGTH = 60
@@ -108,7 +108,7 @@ def describe_value(path: Path, position: Position, *, ascii_only: bool = False) 
 
 def _may_be_secret(path: Path, raw: str) -> bool:
     """Whether a value may be a secret: because of its field, or because it looks like one."""
-    login = "@" in raw and ("registry" in path or "http_proxy" in path)
+    login = "@" in raw and not {"registry", "http_proxy", "repository"}.isdisjoint(path)
     return login or may_be_secret(raw) or not _HIDDEN.isdisjoint(path)
 
 

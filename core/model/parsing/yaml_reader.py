@@ -94,14 +94,14 @@ def read(text: str, resolve_scalar: ScalarResolver = document_scalar) -> Tree:
     return tree
 
 
-def read_objects(text: str) -> Iterator[Tree]:
-    """Parse each document of a manifest file like kubectl, for which the last of duplicate fields counts.
+def read_objects(text: str, resolve_scalar: ScalarResolver = object_scalar) -> Iterator[Tree]:
+    """Parse each document of a file like kubectl and Helm, for which the last of duplicate fields counts.
 
     Raises:
         UnreadableYaml: the text is not valid YAML, is nested too deeply, or its aliases expand too far.
     """
     # Without aliases, a value takes at least two characters.
-    reader = _Reader(object_scalar, MAX_VALUES + len(text) // 2, unique_fields=False)
+    reader = _Reader(resolve_scalar, MAX_VALUES + len(text) // 2, unique_fields=False)
     for node in compose_all(text, reader.max_values):
         tree = Tree(text)
         reader.fill(tree, node)

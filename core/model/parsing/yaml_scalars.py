@@ -33,6 +33,8 @@ def document_scalar(text: str, path: Path) -> Scalar:
     """
     if len(path) > 4 and is_manifests_field(path[:3]):
         return object_scalar(text, path[4:])
+    if len(path) > 3 and (path[0], path[2]) == ("components", "values"):
+        return helm_scalar(text, path)
     if text in _KEYWORDS:
         return _KEYWORDS[text]
     if _INTEGER.fullmatch(text):
@@ -73,8 +75,11 @@ def object_scalar(text: str, path: Path) -> Scalar:
 
     In fields where Kubernetes only accepts texts it would reject such values, so the rules for documents apply there.
     """
-    if _is_text(path):
-        return document_scalar(text, ())
+    return document_scalar(text, ()) if _is_text(path) else helm_scalar(text, path)
+
+
+def helm_scalar(text: str, path: Path) -> Scalar:
+    """Convert a scalar among a chart's values like Helm, which has kubectl's parser and knows no types of fields."""
     if text in _OBJECT_KEYWORDS:
         return _OBJECT_KEYWORDS[text]
     if text[0] not in "+-.0123456789":

@@ -14,13 +14,15 @@ from core.model.schema.docker_host import DockerStandaloneHost
 from core.model.schema.machine_names import MachineName, potential_machines
 from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.pod import KubernetesPod
+from core.model.schema.release import HelmRelease
 
 Component = Annotated[
-    KubernetesCluster | KubernetesPod | DockerStandaloneHost | KubernetesManifest,
+    KubernetesCluster | KubernetesPod | DockerStandaloneHost | KubernetesManifest | HelmRelease,
     Field(
         discriminator="kind",
         description=(
-            "a mapping whose kind is one of KubernetesCluster, KubernetesPod, DockerStandaloneHost, KubernetesManifest"
+            "a mapping whose kind is one of KubernetesCluster, KubernetesPod, DockerStandaloneHost, "
+            "KubernetesManifest, HelmRelease"
         ),
     ),
 ]

@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from typing import Annotated
 
-from pydantic import BeforeValidator, Field
+from pydantic import Field
 
-from core.model.base import Boolean, Declared
+from core.model.base import EMPTY_IF_NULL, Boolean, Declared
 from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.components import Component
 from core.model.schema.docker_host import DockerStandaloneHost
@@ -15,6 +15,7 @@ from core.model.schema.machine_names import machines
 from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.providers import Provider
+from core.model.schema.release import HelmRelease
 from core.model.schema.strings import Digest, DocumentPath, FilePath
 from core.support.errors import Refusal
 
@@ -30,10 +31,6 @@ def require_environment_name(name: str) -> None:
         raise Refusal(f"`{name}` is not a valid name", fix=f"use {_NAME_RULE}")
 
 
-def _empty_if_none(value: object) -> object:
-    return {} if value is None else value
-
-
 class Declaration(Declared):
     """An environment's document before the check for contradictions."""
 
@@ -44,7 +41,7 @@ class Declaration(Declared):
     )
     provider: Provider
     bundle: FilePath | None = Field(None, description="the path of a file that `gondolier bundle` has written")
-    attachments: Annotated[dict[DocumentPath, Digest], BeforeValidator(_empty_if_none)] = Field(
+    attachments: Annotated[dict[DocumentPath, Digest], EMPTY_IF_NULL] = Field(
         {}, description="the digest of each path's stored content, as written when the document was saved"
     )
     components: tuple[Component, ...] = Field((), max_length=2500, description="a list of at most 2500 components")
@@ -69,7 +66,12 @@ class Declaration(Declared):
         manifests = (component for component in self.components if isinstance(component, KubernetesManifest))
         return tuple(component for component in manifests if component.cluster == cluster)
 
-    def component(self, name: str) -> KubernetesCluster | KubernetesPod | DockerStandaloneHost | KubernetesManifest:
+    def releases(self, cluster: str | None = None) -> tuple[HelmRelease, ...]:
+        """The Helm releases, or those of one cluster, in the document's order."""
+        releases = (component for component in self.components if isinstance(component, HelmRelease))
+        return tuple(release for release in releases if cluster is None or release.cluster == cluster)
+
+    def component(self, name: str) -> Component:
         """The component with this name.
 
         Raises:

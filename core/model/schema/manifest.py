@@ -5,15 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Annotated, Any, Literal
 
-from pydantic import BeforeValidator, Field
+from pydantic import Field, WithJsonSchema
 
-from core.model.base import Declared, Path
+from core.model.base import EMPTY_IF_NULL, Declared, Path
 from core.model.schema.strings import DnsLabel, DocumentPath
 
 Object = dict[str, Any]
 
-_Item = Annotated[Object, BeforeValidator(lambda item: {} if item is None else item)]
+_Item = Annotated[Object, EMPTY_IF_NULL]
 """An object or a List; empty for a YAML document with nothing but comments, as Helm writes them."""
+
+_AS_WRITTEN = WithJsonSchema({"type": ["array", "string"], "items": {"type": ["object", "null"]}})
+"""Editors see a pasted text, which the model gets as a list."""
 
 
 class KubernetesManifest(Declared):
@@ -29,7 +32,7 @@ class KubernetesManifest(Declared):
     files: tuple[DocumentPath, ...] = Field(
         (), description="a list of paths of manifest files, folders or kustomizations, relative to the document"
     )
-    manifests: tuple[_Item, ...] = Field(
+    manifests: Annotated[tuple[_Item, ...], _AS_WRITTEN] = Field(
         (), description="a list of Kubernetes objects, each with apiVersion, kind, metadata.name"
     )
 

@@ -14,7 +14,7 @@ from core.model.schema.strings import FilePath, MirrorUrl, RegistryHost
 
 
 class MirrorLogin(Declared):
-    """The credentials with which machines pull from the mirror."""
+    """The credentials for a mirror of images, or for the source of a chart."""
 
     username: str = Field(min_length=1, max_length=253, description="the user's name")
     password: SecretReference = Field(description=ALLOWED)

@@ -2,35 +2,22 @@
 
 from __future__ import annotations
 
-import shutil
 from collections.abc import Mapping, Sequence
 from contextlib import aclosing
 
+from core.kube.helm.program import FORCE_CONFLICTS, can_force_conflicts, cluster_flags, find_helm, helm_variables
 from core.kube.helm.revisions import find_revisions, read_revision
 from core.operations.performing.operation import Operation
-from core.support.errors import Refusal, Trouble
-from core.support.programs import lines, run
-
-_VARIABLES = (
-    "HELM_KUBECONTEXT",
-    "HELM_KUBETOKEN",
-    "HELM_KUBEASUSER",
-    "HELM_KUBEASGROUPS",
-    "HELM_KUBEAPISERVER",
-    "HELM_KUBECAFILE",
-    "HELM_KUBETLS_SERVER_NAME",
-    "HELM_KUBEINSECURE_SKIP_TLS_VERIFY",
-)
-"""Variables that would point `helm` at another cluster or user (helm/helm, pkg/cli/environment.go)."""
+from core.support.errors import Trouble
+from core.support.programs import lines
 
 _DRIVERS = {"ConfigMap": "configmap"}
-_FORCE = "--force-conflicts"
 
 
 async def roll_back(operation: Operation) -> str:
     """Roll back a release to a revision, by default the previous one."""
     revision = operation.number("revision") or 0
-    force = [_FORCE] if await _needs_force(operation, revision) else []
+    force = [FORCE_CONFLICTS] if await _needs_force(operation, revision) else []
     await _helm(operation, "rollback", operation.target.name, str(revision), *force)
     return f"{operation.target} is rolled back to {f'revision {revision}' if revision else 'the previous revision'}"
 
@@ -41,7 +28,7 @@ async def _needs_force(operation: Operation, revision: int) -> bool:
     Helm 4 applies a revision on the server if it was first applied there, and refuses the flag for any other
     (helm/helm, pkg/action/rollback.go and pkg/kube/client.go).
     """
-    if _FORCE not in (await run(_program(), "rollback", "--help", check=False)).stdout:
+    if not await can_force_conflicts():
         return False
     place = (operation.cluster, operation.target.namespace, operation.target.name)
     number = revision or (await find_revisions(*place))[0].number - 1
@@ -62,20 +49,10 @@ async def _helm(operation: Operation, *words: str) -> None:
         Refusal: it is not installed.
         Trouble: it failed.
     """
-    program, target = _program(), operation.target
+    program, target = find_helm(), operation.target
     stored = getattr(getattr(target.row, "stored", None), "kind", "Secret")
-    variables = dict.fromkeys(_VARIABLES, "") | {"HELM_DRIVER": _DRIVERS.get(stored, "secret")}
-    async with operation.cluster.kubeconfig_file() as (path, context):
-        named = ("--kube-context", context) if context else ()
-        command = (program, *words, "--namespace", target.namespace, "--kubeconfig", str(path), *named)
-        await _run(operation, command, variables)
-
-
-def _program() -> str:
-    if program := shutil.which("helm"):
-        return program
-    fix = "install it as https://helm.sh/docs/intro/install says, then try again"
-    raise Refusal("this needs the program `helm`, which is not on this computer", fix=fix)
+    async with cluster_flags(operation.cluster, target.namespace) as flags:
+        await _run(operation, (program, *words, *flags), helm_variables(_DRIVERS.get(stored, "secret")))
 
 
 async def _run(operation: Operation, command: Sequence[str], variables: Mapping[str, str]) -> None:

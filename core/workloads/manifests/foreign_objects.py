@@ -29,13 +29,19 @@ async def reasons_to_keep(
     cluster: Cluster, live: Mapping[ObjectRef, Object], is_being_removed: RemovalCheck
 ) -> dict[ObjectRef, str]:
     """The objects that must stay, each with the reason."""
+    reasons = await foreign_contents(cluster, live, is_being_removed)
+    return {name: f"{name} is kept, because {reason}" for name, reason in reasons.items()}
+
+
+async def foreign_contents(
+    cluster: Cluster, live: Mapping[ObjectRef, Object], is_being_removed: RemovalCheck
+) -> dict[ObjectRef, str]:
+    """The objects whose deletion may delete others that must stay, each with a clause that says which."""
     containers = {name: live_object for name, live_object in live.items() if name.built_in in CASCADING_KINDS}
     reasons = await asyncio.gather(
         *(_reason(cluster, *container, is_being_removed) for container in containers.items())
     )
-    return {
-        name: f"{name} is kept, because {reason}" for name, reason in zip(containers, reasons, strict=True) if reason
-    }
+    return {name: reason for name, reason in zip(containers, reasons, strict=True) if reason}
 
 
 async def _reason(cluster: Cluster, name: ObjectRef, container: Object, is_being_removed: RemovalCheck) -> str:

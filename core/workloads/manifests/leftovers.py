@@ -9,7 +9,7 @@ from core.kube.client.api import Object
 from core.kube.rows import DIGEST
 from core.workloads.manifests.foreign_objects import CASCADING_KINDS, reasons_to_keep
 from core.workloads.manifests.handover import DeclaredOwners
-from core.workloads.manifests.live import remove
+from core.workloads.manifests.live import RemovalCheck, remove
 from core.workloads.manifests.losses import deletion_losses
 from core.workloads.object_reference import ObjectRef
 from core.workloads.pods.context import WorkloadContext
@@ -20,11 +20,19 @@ _DELETED_LAST = ("PersistentVolume", "PersistentVolumeClaim")
 
 
 class Leftovers:
-    """Live objects that their manifest no longer declares, in the order of their creation."""
+    """Live objects that their manifest no longer declares, in the order of their creation.
+
+    `is_uninstalled` recognises the objects that go with Helm releases in the same step.
+    """
 
     def __init__(
-        self, context: WorkloadContext, declared_owners: DeclaredOwners, live: Mapping[ObjectRef, Object]
+        self,
+        context: WorkloadContext,
+        declared_owners: DeclaredOwners,
+        live: Mapping[ObjectRef, Object],
+        is_uninstalled: RemovalCheck = lambda name, live: False,
     ) -> None:
+        self._is_uninstalled = is_uninstalled
         self._context = context
         self._declared_owners = declared_owners
         self._live = live
@@ -51,13 +59,24 @@ class Leftovers:
         return await deletion_losses(self._context, await self._deleted())
 
     async def prune(self, report: Report) -> None:
-        """Transfer and delete; a namespace is checked for foreign objects just before it is deleted."""
+        """Transfer and delete."""
+        await self.prune_users(report)
+        await self.prune_rest(report)
+
+    async def prune_users(self, report: Report) -> None:
+        """Transfer objects, and delete those whose deletion waits for no others."""
         cluster = await self._context.cluster()
         for name, new_owner in self._transfers.items():
             await self._declared_owners.hand_over(cluster, name, self._live[name], new_owner)
             report(f"{name} now belongs to {new_owner.component}")
-        contents = [name for name in self._undeclared if name.built_in not in CASCADING_KINDS]
-        await remove(cluster, self._is_being_removed, sorted(contents, key=_rank), report)
+        users = [name for name in self._undeclared if name.built_in not in (*CASCADING_KINDS, *_DELETED_LAST)]
+        await remove(cluster, self._is_being_removed, users, report)
+
+    async def prune_rest(self, report: Report) -> None:
+        """Delete claims and volumes, then each namespace or definition that has no foreign objects at that moment."""
+        cluster = await self._context.cluster()
+        storage = [name for kind in _DELETED_LAST for name in self._undeclared if name.built_in == kind]
+        await remove(cluster, self._is_being_removed, storage, report)
         kept = await self._reasons_to_keep()
         for reason in kept.values():
             report(reason, "warning")
@@ -74,12 +93,8 @@ class Leftovers:
     def _is_being_removed(self, name: ObjectRef, live: Object) -> bool:
         """Whether a manifest created an object that is now undeclared; operators copy labels to their objects."""
         applied = name in self._undeclared or DIGEST in live["metadata"].get("annotations", {})
-        return (
+        return self._is_uninstalled(name, live) or (
             applied
             and self._context.tenant.owns_by_manifest(labels_of(live))
             and not self._declared_owners.of(name, live)
         )
-
-
-def _rank(name: ObjectRef) -> int:
-    return _DELETED_LAST.index(name.built_in) if name.built_in in _DELETED_LAST else len(_DELETED_LAST)

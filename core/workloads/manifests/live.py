@@ -66,8 +66,13 @@ async def remove(cluster: Cluster, is_being_removed: RemovalCheck, names: Iterab
 
 
 async def _delete(cluster: Cluster, name: ObjectRef, uid: str) -> None:
+    await cluster.delete(await cluster.path_of(name.stub()), uid=uid)
+    await wait_until_gone(cluster, name, uid)
+
+
+async def wait_until_gone(cluster: Cluster, name: ObjectRef, uid: str) -> None:
+    """Wait for the end of a deletion. Raises `Transient` after 120 seconds."""
     path = await cluster.path_of(name.stub())
-    await cluster.delete(path, uid=uid)
     try:
         async with asyncio.timeout(_DELETION_TIMEOUT):
             await wait_until_deleted(cluster, path.rsplit("/", 1)[0], name.name, uid)

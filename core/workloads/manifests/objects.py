@@ -73,11 +73,11 @@ def object_change(desired: DesiredObject, live: Object | None, after: Object) ->
     if desired.is_secret:
         return Change(action, str(desired.name), secret=True)
     if live is None and desired.name.built_in == "CustomResourceDefinition":
-        after = _without_schemas(after)
+        after = without_schemas(after)
     return Change(action, str(desired.name), before=_text(hide_secrets(live)), after=_text(hide_secrets(after, live)))
 
 
-def _without_schemas(definition: Object) -> Object:
+def without_schemas(definition: Object) -> Object:
     """Published schemas have up to ten thousand lines, which would bury the rest of a plan."""
     match definition:
         case {"spec": {"versions": [*versions]} as spec} if all(isinstance(version, dict) for version in versions):

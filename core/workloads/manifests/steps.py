@@ -5,13 +5,15 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from itertools import takewhile
 
 from core.engine.step import Change, Loss, Report, Step
 from core.kube.client.api import Cluster, Object
 from core.model.schema.manifest import KubernetesManifest
+from core.model.schema.release import HelmRelease
 from core.support.errors import Refusal
 from core.workloads.manifests.handover import DeclaredOwners
-from core.workloads.manifests.inventory import components_with_inventory, read_inventory, write_inventory
+from core.workloads.manifests.inventory import read_inventory, write_inventory
 from core.workloads.manifests.leftovers import Leftovers
 from core.workloads.manifests.live import find_live, is_served, wait_until_served
 from core.workloads.manifests.losses import scaling_losses
@@ -22,8 +24,8 @@ from core.workloads.manifests.objects import (
     differs,
     object_change,
 )
+from core.workloads.manifests.removal import FindDepartures, ManifestRemoval
 from core.workloads.object_reference import ObjectRef
-from core.workloads.pods.claim_writers import PreviousWriters
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import apply_owned, labels_of
 
@@ -32,13 +34,14 @@ _DEADLINE = 600.0
 Live = Mapping[ObjectRef, Object]
 
 
-def manifest_steps(context: WorkloadContext, requires: frozenset[str]) -> list[Step]:
+def manifest_steps(
+    context: WorkloadContext, requires: frozenset[str], find_departures: FindDepartures | None = None
+) -> list[Step]:
     """All steps for the raw objects of the cluster, in the document's order; `requires` make it usable."""
     declared_owners = DeclaredOwners(context)
-    title = "remove raw objects that are no longer declared"
-    steps = [
-        _step(f"{context.name}/manifests/removed", "remove", title, ManifestRemoval(context, declared_owners), requires)
-    ]
+    title = "remove raw objects and releases that are no longer declared"
+    removal = ManifestRemoval(context, declared_owners, find_departures)
+    steps = [_step(f"{context.name}/manifests/removed", "remove", title, removal, requires)]
     for component in context.manifests:
         reconciler, title = Manifests(context, component, declared_owners), f"raw objects of {component.name}"
         steps.append(_step(f"{component.name}/manifests", "apply", title, reconciler, frozenset({steps[-1].id})))
@@ -69,6 +72,7 @@ class Manifests:
         self._component = component.name
         self._is_ours = context.tenant.owned_by_manifest(component.name)
         self._desired = desired_objects(component, context.tenant)
+        self._follows_release = _follows_release(context, component)
         self._custom_kinds = frozenset(declared_custom_kinds(context.manifests))
 
     async def probe(self) -> Sequence[Change]:
@@ -92,7 +96,9 @@ class Manifests:
     async def advice(self) -> Sequence[str]:
         if not self._context.exists():
             return []
-        return await self._leftovers(*await self._find_objects(await self._context.cluster())).advice()
+        cluster = await self._context.cluster()
+        unknown = [f"{text} yet: a release before it must define it" for text in await self._unknown_kinds(cluster)]
+        return [*unknown, *await self._leftovers(*await self._find_objects(cluster)).advice()]
 
     async def losses(self) -> Sequence[Loss]:
         if not self._context.exists():
@@ -109,6 +115,7 @@ class Manifests:
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         cluster, tenant = await self._context.cluster(), self._context.tenant
         live, inventory = await self._find_objects(cluster)
+        await self._check_kinds(cluster)
         differing = [desired for desired in self._desired if differs(desired, live.get(desired.name))]
         await self._dry_run(cluster, differing, live)
         declared = [desired.name for desired in self._desired]
@@ -136,7 +143,8 @@ class Manifests:
             raise Refusal(what, where=cluster.name, fix="remove one of them")
         inventory = await read_inventory(cluster, self._context.tenant, self._component)
         live = await find_live(cluster, {desired.name for desired in self._desired} | set(inventory))
-        await self._check_kinds(cluster)
+        if not self._follows_release:
+            await self._check_kinds(cluster)
         for name in self._to_adopt(live):
             if not self._declared_owners.can_adopt(name, live[name]):
                 raise Refusal(
@@ -147,11 +155,18 @@ class Manifests:
         return live, inventory
 
     async def _check_kinds(self, cluster: Cluster) -> None:
-        for desired in self._desired:
-            if desired.name.group_kind not in self._custom_kinds and not await is_served(cluster, desired.name):
-                what = f"the API server does not know the kind {desired.name.kind} in {desired.name.api_version}"
-                fix = "correct the apiVersion, or declare the custom resource definition"
-                raise Refusal(what, where=cluster.name, fix=fix)
+        if unknown := await self._unknown_kinds(cluster):
+            fix = "correct the apiVersion, or declare the custom resource definition"
+            raise Refusal(unknown[0], where=cluster.name, fix=fix)
+
+    async def _unknown_kinds(self, cluster: Cluster) -> list[str]:
+        """A sentence for each kind that neither the server nor a declared definition has."""
+        names = {(desired.name.kind, desired.name.api_version): desired.name for desired in self._desired}
+        return [
+            f"the API server does not know the kind {name.kind} in {name.api_version}"
+            for name in names.values()
+            if name.group_kind not in self._custom_kinds and not await is_served(cluster, name)
+        ]
 
     def _to_adopt(self, live: Live) -> list[ObjectRef]:
         """The declared objects that exist, and do not belong to this component yet."""
@@ -183,52 +198,7 @@ class Manifests:
         await asyncio.gather(*(cluster.apply(desired.body, dry_run=True) for desired in checkable))
 
 
-class ManifestRemoval:
-    """Probe and apply of the removal of raw objects whose components are no longer declared.
-
-    As the first step of all manifests and pods, it also stops the pods that must release a claim.
-    """
-
-    def __init__(self, context: WorkloadContext, declared_owners: DeclaredOwners) -> None:
-        self._writers = PreviousWriters(context)
-        self._context = context
-        self._declared_owners = declared_owners
-        self._declared = {component.name for component in context.manifests}
-
-    async def probe(self) -> Sequence[Change]:
-        components = await self._undeclared()
-        changes = await (await self._leftovers(components)).changes() if components else []
-        changes += [Change("delete", f"inventory of {component}") for component in components]
-        return [*await self._writers.probe(), *changes]
-
-    async def advice(self) -> Sequence[str]:
-        return await (await self._leftovers(await self._undeclared())).advice()
-
-    async def losses(self) -> Sequence[Loss]:
-        return await (await self._leftovers(await self._undeclared())).losses()
-
-    async def apply(self, changes: Sequence[Change], report: Report) -> None:
-        await self._writers.apply(changes, report)
-        components = await self._undeclared()
-        await (await self._leftovers(components)).prune(report)
-        for component in components:
-            await write_inventory(await self._context.cluster(), self._context.tenant, component, ())
-
-    async def _undeclared(self) -> list[str]:
-        if not self._context.exists():
-            return []
-        components = await components_with_inventory(await self._context.cluster(), self._context.tenant)
-        return [component for component in components if component not in self._declared]
-
-    async def _leftovers(self, components: Sequence[str]) -> Leftovers:
-        """The live objects in the components' inventories that still belong to them."""
-        cluster, tenant = await self._context.cluster(), self._context.tenant
-        owned: dict[ObjectRef, Object] = {}
-        for component in components:
-            live = await find_live(cluster, await read_inventory(cluster, tenant, component))
-            owned |= {
-                name: live_object
-                for name, live_object in live.items()
-                if tenant.owned_by_manifest(component)(labels_of(live_object))
-            }
-        return Leftovers(self._context, self._declared_owners, owned)
+def _follows_release(context: WorkloadContext, component: KubernetesManifest) -> bool:
+    """Whether a Helm release is installed before a component, which may define kinds that a plan does not know yet."""
+    earlier = takewhile(lambda other: other.name != component.name, context.declaration.components)
+    return any(isinstance(other, HelmRelease) and other.cluster == component.cluster for other in earlier)

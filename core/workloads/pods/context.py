@@ -14,6 +14,7 @@ from core.model.schema.declaration import Declaration
 from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.providers.kubeconfig import PublicService
+from core.model.schema.release import HelmRelease
 from core.workloads.object_reference import reference_to
 from core.workloads.pods.shared_lists import SharedLists
 from core.workloads.tenant import SOLE_TENANT, Labels, Tenant
@@ -79,6 +80,11 @@ class WorkloadContext:
     def manifests(self) -> Sequence[KubernetesManifest]:
         """The declared raw objects of the cluster."""
         return self.declaration.manifests(self.cluster_name)
+
+    @property
+    def releases(self) -> Sequence[HelmRelease]:
+        """The declared Helm releases of the cluster."""
+        return self.declaration.releases(self.cluster_name)
 
     @property
     def declaration(self) -> Declaration:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import lzma
 import shutil
 import sqlite3
 from contextlib import closing
@@ -13,6 +14,7 @@ import yaml
 from core.backend import Backend
 from core.environment.trash.discarding import trash_cluster
 from core.environment.trash.restoring import restore_entry
+from core.model.attachments.content import ChartFiles, Values, digest_of, encode
 from core.model.catalogue.composition import AdditionRequest
 from core.model.parsing.document_merge import merge_documents
 from core.store.documents import parse_stored, with_attachments
@@ -155,3 +157,14 @@ async def test_a_cluster_in_the_trash_keeps_its_files_beyond_its_environment(pro
     restore_entry(store, entry)
     [component] = with_attachments(store, parse_stored(project.draft(), "shop")).manifests("alpha")
     assert component.manifests[0]["data"] == {"sky": "blue"}
+
+
+def test_a_stored_sample_of_each_kind_of_content_is_read(project: Project) -> None:
+    """The sample is the export of the records of an environment, in format 7."""
+    project.store.import_environment(lzma.decompress((Path(__file__).parent / "format-7.sqlite.xz").read_bytes()))
+    digests = parse_stored(project.draft(), "shop").attachments
+    contents = {path: project.store.attachments.get(digest) for path, digest in digests.items()}
+    assert sky(project) == "grün"
+    assert contents["values.yaml"] == Values({"replicas": 2})
+    assert contents["shop"] == ChartFiles({"Chart.yaml": b"apiVersion: v2\nname: shop\nversion: 1.0.0\n"})
+    assert {path: digest_of(encode(content)) for path, content in contents.items() if content} == digests

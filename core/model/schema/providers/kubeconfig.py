@@ -13,7 +13,7 @@ from core.model.schema.components import Components
 from core.model.schema.providers.base import ProviderModel
 from core.model.schema.strings import DnsLabel, FilePath, Line
 
-_HOSTED = ("KubernetesPod", "KubernetesManifest")
+_HOSTED = ("KubernetesPod", "KubernetesManifest", "HelmRelease")
 """The kinds of components that need no machines."""
 
 PublicService = Literal["LoadBalancer", "NodePort"]
@@ -44,5 +44,7 @@ class Kubeconfig(ProviderModel):
     def contradictions(self, components: Components) -> Iterator[Contradiction]:
         for index, component in enumerate(components):
             if component.kind not in _HOSTED:
-                allowed = f"{' or '.join(_HOSTED)}: the cluster of the provider kubeconfig exists, and has no machines"
+                allowed = (
+                    f"one of {', '.join(_HOSTED)}: the cluster of the provider kubeconfig exists, and has no machines"
+                )
                 yield Contradiction(("components", index, "kind"), component.kind, allowed, (("provider", "kind"),))

@@ -1,0 +1,85 @@
+"""Puts Helm releases into order with their cluster, and with the pods before and after them in the document."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import replace
+
+from core.cluster.context import ClusterContext
+from core.cluster.daemons.addons import ADDONS
+from core.engine.step import Step
+from core.environment.applications.charts import charts_of
+from core.environment.context import EnvironmentContext
+from core.model.schema.declaration import Declaration
+from core.model.schema.manifest import KubernetesManifest
+from core.model.schema.pod import KubernetesPod
+from core.model.schema.release import HelmRelease
+from core.workloads.pods.context import WorkloadContext
+from core.workloads.releases.steps import READY, RELEASE, object_steps
+
+_Steps = dict[str, Step]
+
+
+def manifest_and_release_steps(
+    context: EnvironmentContext, workloads: WorkloadContext, requires: frozenset[str]
+) -> list[Step]:
+    """The steps of a cluster's manifests and releases; `requires` make the cluster usable."""
+    locks = context.store.home / "run" / f"helm.{context.name}.{workloads.name}"
+    return object_steps(workloads, charts_of(context), locks, requires)
+
+
+def with_release_order(
+    declaration: Declaration, clusters: Mapping[str, ClusterContext], steps: Sequence[Step]
+) -> list[Step]:
+    """The steps of a deployment with this order, wherever it does not contradict the one that they have."""
+    by_id = {step.id: step for step in steps}
+    for release in declaration.releases():
+        needed = _running(clusters[release.cluster]) if release.cluster else []
+        install = f"{release.name}/{RELEASE}"
+        for step_id in (*needed, *(f"{pod.name}/ready" for pod in _pods_before(declaration, release))):
+            if step_id in by_id and install not in _ancestors(by_id, step_id):
+                by_id[install] = replace(by_id[install], after=by_id[install].after | {step_id})
+    for cluster in dict.fromkeys(release.cluster for release in declaration.releases()):
+        _delay_pods(by_id, declaration, cluster)
+    return list(by_id.values())
+
+
+def _running(cluster: ClusterContext) -> list[str]:
+    """The steps after which a chart's pods and hooks have nodes, names, volumes and load balancers."""
+    nodes = (cluster.id("ready", node) for node in cluster.blueprint.layout.nodes)
+    return [*nodes, cluster.id("dns"), cluster.id("addresses"), *(cluster.id(addon.name) for addon in ADDONS)]
+
+
+def _pods_before(declaration: Declaration, release: HelmRelease) -> Iterable[KubernetesPod]:
+    names = [component.name for component in declaration.components]
+    earlier = set(names[: names.index(release.name)])
+    return (pod for pod in declaration.pods(release.cluster) if pod.name in earlier)
+
+
+def _delay_pods(steps: _Steps, declaration: Declaration, cluster: str) -> None:
+    """Let each pod wait for the manifests and releases that do not wait for it, and so the removal of pods."""
+    parts = (part for part in declaration.components if isinstance(part, KubernetesManifest | HelmRelease))
+    names = {part.name for part in parts if part.cluster == cluster}
+    first_steps = [f"{cluster or declaration.name}/pods/removed"]
+    first_steps += (f"{pod.name}/services" for pod in declaration.pods(cluster))
+    for step in [
+        step for step in steps.values() if step.component in names and step.phase in ("apply", RELEASE, READY)
+    ]:
+        before = _ancestors(steps, step.id)
+        for step_id in (step_id for step_id in first_steps if step_id not in before):
+            first = steps[step_id]
+            if step.phase == READY:
+                steps[step_id] = replace(first, after=first.after | {step.id})
+            else:
+                steps[step_id] = replace(first, requires=first.requires | {step.id})
+
+
+def _ancestors(steps: _Steps, step_id: str) -> Collection[str]:
+    """The ids of all steps that a step waits for, directly or not."""
+    ancestors, pending = set[str](), [step_id]
+    while pending:
+        step = steps.get(pending.pop())
+        new = (step.dependencies | step.behind) - ancestors if step else frozenset()
+        ancestors |= new
+        pending += new
+    return ancestors

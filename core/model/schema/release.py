@@ -1,0 +1,69 @@
+"""The model of a Helm release in a document."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Annotated, Any, Literal
+
+from pydantic import Field
+
+from core.model.base import EMPTY_IF_NULL, Boolean, Declared, Integer, Path
+from core.model.schema.registry import MirrorLogin
+from core.model.schema.strings import DnsLabel, DocumentPath, Line, MirrorUrl
+
+OCI = "oci://"
+MAX_NAME = 53
+"""The longest name of a release (helm/helm, pkg/chart/v2/util/validate_name.go)."""
+
+_VERSION = r"^v?[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?(\+[0-9A-Za-z.-]+)?$"
+
+
+class HelmRelease(Declared):
+    """A chart that is installed in a cluster; `core.model.checks.releases` validates it."""
+
+    kind: Literal["HelmRelease"] = Field("HelmRelease", description="HelmRelease")
+    name: DnsLabel
+    cluster: DnsLabel = Field("", description="the name of a KubernetesCluster of this document")
+    chart: Line = Field(
+        description="a chart's name in `repository`, `oci://HOST/PATH`, or the path of its folder or archive"
+    )
+    repository: MirrorUrl | None = Field(
+        None, description="the URL of a chart repository, with `https://` or `http://`"
+    )
+    version: str | None = Field(None, pattern=_VERSION, description="one version of the chart, such as 1.2.3")
+    login: MirrorLogin | None = Field(None, description="`username` and `password` for the repository or registry")
+    release: DnsLabel | None = Field(None, description="the name of the release; by default that of the component")
+    namespace: DnsLabel | None = Field(None, description="the name of a namespace; by default that of the pods")
+    values_files: tuple[DocumentPath, ...] = Field(
+        (), description="a list of paths of files with values, relative to the document"
+    )
+    values: Annotated[dict[str, Any], EMPTY_IF_NULL] = Field(
+        {}, description="a mapping of the chart's values; a secret is `{kind: secret, file: PATH}`"
+    )
+    wait: Boolean = Field(True, description="true or false")
+    timeout: Integer = Field(300, ge=1, le=86400, description="a whole number of seconds from 1 to 86400")
+
+    @property
+    def release_name(self) -> str:
+        return self.release or self.name
+
+    @property
+    def is_local(self) -> bool:
+        """Whether `chart` is a path."""
+        return self.repository is None and "://" not in self.chart
+
+    @property
+    def source(self) -> str:
+        """The chart in messages; for one that is downloaded, with all that identifies it."""
+        if self.is_local:
+            return self.chart
+        return f"{self.chart} {self.version}" + (f" from {self.repository}" if self.repository else "")
+
+
+def secret_references(values: Any, path: Path = ()) -> Iterator[tuple[Path, dict[str, Any]]]:
+    """The mappings with `kind: secret` among a release's values, at any depth."""
+    if path and isinstance(values, dict) and values.get("kind") == "secret":
+        yield path, values
+    elif isinstance(values, dict | list):
+        for key, inner in values.items() if isinstance(values, dict) else enumerate(values):
+            yield from secret_references(inner, (*path, key))

@@ -1,0 +1,138 @@
+"""A release as its cluster has it, read from the Secrets in which Helm keeps its revisions."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+
+from core.kube.client import paths
+from core.kube.client.api import Cluster, Object
+from core.kube.client.decoding import TableRows
+from core.kube.helm.manifests import read_manifests
+from core.kube.helm.storage import OWNER_SELECTOR, Release, read_release
+from core.kube.tables.kinds import SECRET
+from core.model.schema.release import HelmRelease
+from core.support.errors import Refusal, Transient
+from core.workloads.object_reference import ObjectRef, reference_to
+from core.workloads.tenant import Labels, Tenant
+
+KIND = "Helm release"
+
+OWNER = "gondolier.io/owner"
+"""Label of the revisions of a declared release; Helm passes it on to those that others make."""
+
+REVISION = "gondolier.io/revision"
+"""Label with the number of the last revision that a deployment began."""
+
+DESCRIPTION = "Deployed by Gondolier"
+"""How the description of a revision begins; unlike labels, Helm does not pass it on."""
+
+_KEEP = "helm.sh/resource-policy"
+_TRANSIENT_KINDS = ("Job", "Pod")
+"""Kinds whose objects may be deleted once they have finished."""
+
+
+def release_ref(release: HelmRelease, tenant: Tenant) -> ObjectRef:
+    """The name of a release in the inventory and in messages."""
+    return ObjectRef("helm.sh/v1", KIND, release.namespace or tenant.namespace, release.release_name)
+
+
+def owner_of(tenant: Tenant) -> str:
+    """The value of the label `OWNER`."""
+    return tenant.environment or "environment"
+
+
+@dataclass(frozen=True, slots=True)
+class Revision:
+    """The Secret with a revision."""
+
+    path: str
+    uid: str
+    labels: Labels
+
+    @property
+    def number(self) -> int:
+        return int(self.labels["version"])
+
+    @property
+    def status(self) -> str:
+        return self.labels.get("status", "unknown")
+
+    @property
+    def is_unfinished(self) -> bool:
+        """Whether Helm is working on it, or was killed; it then refuses to upgrade the release."""
+        return self.status.startswith("pending") or self.status == "uninstalling"
+
+
+@dataclass(frozen=True, slots=True)
+class Installed:
+    """A release with its newest revision, and the `current` one from which Helm would upgrade, with its objects."""
+
+    name: ObjectRef
+    newest: Revision
+    current: Release
+    objects: dict[ObjectRef, Object]
+
+    @property
+    def lasting(self) -> list[ObjectRef]:
+        """The objects that must exist."""
+        return [name for name in self.objects if name.built_in not in _TRANSIENT_KINDS]
+
+    def is_owned(self, tenant: Tenant) -> bool:
+        return self.newest.labels.get(OWNER) == owner_of(tenant)
+
+    def require_owned(self, tenant: Tenant, where: str) -> None:
+        """Raises `Refusal` if somebody else installed it."""
+        if self.is_owned(tenant):
+            return
+        if other := self.newest.labels.get(OWNER):
+            what = f"{self.name} belongs to environment {other.rpartition('.')[0] or 'that has this cluster'}"
+            raise Refusal(what, where=where, fix="give the release another name")
+        selector = f"{OWNER_SELECTOR},name={self.name.name}"
+        command = f"kubectl -n {self.name.namespace} label secret -l {selector} {OWNER}={owner_of(tenant)}"
+        fix = f"give the release another name, or hand it over with `{command}`"
+        raise Refusal(f"{self.name} already exists and was not installed by Gondolier", where=where, fix=fix)
+
+
+async def find_installed(cluster: Cluster, name: ObjectRef) -> Installed | None:
+    """A release, None if there is none or only the history of one that was uninstalled."""
+    revisions = await find_revisions(cluster, name)
+    if not revisions or revisions[0].status == "uninstalled":
+        return None
+    # Source: helm/helm, pkg/action/upgrade.go, `prepareUpgrade`.
+    base = next((revision for revision in revisions if revision.status == "deployed"), revisions[0])
+    return Installed(name, revisions[0], *await read_revision(cluster, name, base))
+
+
+async def read_revision(
+    cluster: Cluster, name: ObjectRef, revision: Revision
+) -> tuple[Release, dict[ObjectRef, Object]]:
+    """A revision with its objects. Raises `Transient` if it was deleted in the meantime."""
+    release = await read_release(cluster, SECRET, revision.path)
+    if release is None:
+        raise Transient(f"{name} is being changed by somebody else", where=cluster.name)
+    return release, by_name(await asyncio.to_thread(read_manifests, release.manifest, name.namespace))
+
+
+async def find_revisions(cluster: Cluster, name: ObjectRef) -> Sequence[Revision]:
+    """The revisions of a release, newest first."""
+    collection = paths.collection("v1", "secrets", name.namespace)
+    revisions = [
+        Revision(f"{collection}/{row.metadata.name}", row.metadata.uid, row.metadata.labels)
+        async for rows, _ in cluster.pages(collection, TableRows(), f"{OWNER_SELECTOR},name={name.name}")
+        for row in rows
+        if row.metadata.labels.get("version", "").isdecimal()
+    ]
+    return sorted(revisions, key=lambda revision: -revision.number)
+
+
+def by_name(objects: Iterable[Object]) -> dict[ObjectRef, Object]:
+    """A chart's objects by their names; Helm itself reports those that have none."""
+    named = (manifest for manifest in objects if manifest.get("apiVersion") and manifest["metadata"].get("name"))
+    return {reference_to(manifest): manifest for manifest in named}
+
+
+def is_kept(manifest: Object) -> bool:
+    """Whether Helm leaves an object in the cluster (helm/helm, pkg/action/resource_policy.go)."""
+    return str((manifest["metadata"].get("annotations") or {}).get(_KEEP)).strip().lower() == "keep"

@@ -1,0 +1,99 @@
+"""Waits for the Deployments, StatefulSets and DaemonSets of a release, and explains why they are not ready."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping, Sequence
+
+from core.engine.step import Change, Report
+from core.kube.client import paths
+from core.kube.client.api import Cluster, Object
+from core.kube.objects.events import event_text, recent_warnings
+from core.kube.objects.pod_progress import watching_pods
+from core.kube.operations.rollout import status_text
+from core.kube.rows import PodRow
+from core.model.schema.release import HelmRelease
+from core.support.deadlines import Deadline, moved
+from core.support.errors import Trouble
+from core.workloads.manifests.live import find_live
+from core.workloads.object_reference import ObjectRef
+from core.workloads.pods.context import WorkloadContext
+from core.workloads.pods.rollout import unready_reasons
+from core.workloads.releases.installed import Installed, find_installed, release_ref
+
+_WORKLOADS = ("Deployment", "StatefulSet", "DaemonSet")
+_INTERVAL = 1.0
+_SHOWN = 3
+"""How many pods and events of a workload a failure lists."""
+
+
+def workloads_of(installed: Installed) -> list[ObjectRef]:
+    return [name for name in installed.objects if name.built_in in _WORKLOADS]
+
+
+def unready(live: Mapping[ObjectRef, Object]) -> dict[ObjectRef, str]:
+    """The workloads among these objects whose rollout is not complete, each with its progress."""
+    texts = {name: _progress(name, workload) for name, workload in live.items() if name.built_in in _WORKLOADS}
+    return {name: f"{name}: {text}" for name, text in texts.items() if text}
+
+
+def _progress(name: ObjectRef, workload: Object) -> str:
+    """Nothing replaces the pods of a paused workload or of one with the strategy OnDelete."""
+    spec = workload.get("spec", {})
+    if spec.get("paused") or spec.get("updateStrategy", {}).get("type") == "OnDelete":
+        return ""
+    text = status_text(name.kind, workload).partition(": ")[2]
+    return "" if text.startswith("complete") else text
+
+
+class Readiness:
+    """Probe and apply of a release's workloads; `apply` gives up after the release's timeout without progress."""
+
+    def __init__(self, context: WorkloadContext, release: HelmRelease) -> None:
+        self._context = context
+        self._name = release_ref(release, context.tenant)
+        self._timeout = release.timeout
+        self._workloads: list[ObjectRef] = []
+
+    async def probe(self) -> Sequence[Change]:
+        installed = await find_installed(await self._context.cluster(), self._name) if self._context.exists() else None
+        if installed is None:
+            return [Change("wait", f"workloads of {self._name}")]
+        self._workloads = workloads_of(installed)
+        live = await find_live(await self._context.cluster(), self._workloads)
+        return [Change("wait", text) for text in unready(live).values()]
+
+    async def apply(self, _: Sequence[Change], report: Report) -> None:
+        cluster = await self._context.cluster()
+        prefixes = tuple(f"{name.name}-" for name in self._workloads)
+        progress = watching_pods(cluster, self._name.namespace, "", lambda pod: pod.metadata.name.startswith(prefixes))
+        try:
+            async with Deadline(self._timeout), progress:
+                await self._wait(cluster, report)
+        except TimeoutError:
+            what = "\n".join([f"not ready after {self._timeout} s without progress", *await self._reasons(cluster)])
+            fix = "correct its values, raise `timeout`, or set `wait: false`"
+            raise Trouble(what, where=str(self._name), fix=fix) from None
+
+    async def _wait(self, cluster: Cluster, report: Report) -> None:
+        """Only a state that was not seen before is progress: a crashing pod goes back and forth."""
+        reported: set[str] = set()
+        while waiting := unready(await find_live(cluster, self._workloads)):
+            for text in (text for text in waiting.values() if text not in reported):
+                reported.add(text)
+                report(text)
+                moved()
+            await asyncio.sleep(_INTERVAL)
+
+    async def _reasons(self, cluster: Cluster) -> list[str]:
+        live, reasons = await find_live(cluster, self._workloads), []
+        for name, text in unready(live).items():
+            labels = paths.selector(live[name]["spec"]["selector"].get("matchLabels") or {})
+            pods = await cluster.list(paths.pods(name.namespace), PodRow, labels=labels) if labels else ()
+            conditions = live[name].get("status", {}).get("conditions") or ()
+            rejected = (entry.get("message", "") for entry in conditions if entry["type"] == "ReplicaFailure")
+            events = await recent_warnings(
+                cluster, name.namespace, {name.name, *(pod.metadata.name for pod in pods)}, _SHOWN
+            )
+            reasons += [text, *rejected, *unready_reasons(pods)[:_SHOWN], *map(event_text, events)]
+        return reasons

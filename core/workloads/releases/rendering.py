@@ -1,0 +1,101 @@
+"""What a chart makes of a release's values, without changing anything."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+import msgspec
+import yaml
+
+from core.kube.client.api import Cluster, Object
+from core.kube.helm.manifests import read_manifests
+from core.kube.helm.program import cluster_flags
+from core.kube.helm.storage import ChartMetadata, Release
+from core.kube.objects.discovery import discover
+from core.support.redact.known import KnownSecrets
+from core.workloads.object_reference import ObjectRef
+from core.workloads.releases.helm import run_helm
+from core.workloads.releases.installed import by_name
+from core.workloads.releases.values import Table
+
+_HOOK = "helm.sh/hook"
+
+
+@dataclass(frozen=True, slots=True)
+class Rendered:
+    """The objects of a release, and its hooks; `warning` says why the cluster did not take part in making them."""
+
+    objects: dict[ObjectRef, Object]
+    hooks: dict[ObjectRef, Object]
+    warning: str = ""
+
+    @property
+    def manifests(self) -> list[Object]:
+        """All that may be created."""
+        return [*self.objects.values(), *self.hooks.values()]
+
+    def hooks_of(self, action: str) -> list[ObjectRef]:
+        """The hooks that run before or after "install" or "upgrade"."""
+        return [name for name, hook in self.hooks.items() if f"-{action}" in _events(hook)]
+
+
+@dataclass(frozen=True, slots=True)
+class Request:
+    """A release with its chart's archive and its values, among which are `secrets`."""
+
+    name: ObjectRef
+    chart: Path
+    values: Table
+    secrets: KnownSecrets
+
+    async def run(self, command: str, *flags: str, timeout: float = 120.0, keep_open: Sequence[int] = ()) -> str:
+        """The output of a command of Helm that takes a release and a chart."""
+        words = (command, self.name.name, str(self.chart), *flags)
+        return await run_helm(
+            *words, where=str(self.name), values=self.values, secrets=self.secrets, timeout=timeout, keep_open=keep_open
+        )
+
+    async def chart_title(self) -> str:
+        """The chart's name and version, as `helm list` shows them."""
+        about = yaml.load(await run_helm("show", "chart", str(self.chart), where=str(self.name)), yaml.BaseLoader)
+        return ChartMetadata(about["name"], about["version"]).title
+
+
+async def render(request: Request, capabilities: Sequence[str], *, upgrade: bool = False) -> Rendered:
+    """Render without a cluster, which need not have the kinds of the chart's objects yet; `lookup` finds nothing."""
+    flags = ("--namespace", request.name.namespace, "--skip-tests", "--is-upgrade" if upgrade else "--include-crds")
+    return await _split(await request.run("template", *flags, *capabilities), request.name.namespace)
+
+
+async def render_upgrade(request: Request, cluster: Cluster) -> Rendered:
+    """Render like an upgrade, whose templates may look up the credentials that they have generated before."""
+    async with cluster_flags(cluster, request.name.namespace) as flags:
+        output = await request.run("upgrade", "--reset-values", "--dry-run=server", "--output=json", *flags)
+    release = msgspec.json.decode(output, type=Release)
+    hooks = (hook.manifest for hook in release.hooks or () if hook.events != ("test",))
+    return await _split("\n---\n".join([release.manifest, *hooks]), request.name.namespace)
+
+
+def version_flags(version: str) -> tuple[str, ...]:
+    """The capabilities of a cluster that does not exist yet."""
+    return "--kube-version", version
+
+
+async def capability_flags(cluster: Cluster) -> tuple[str, ...]:
+    """The capabilities of a cluster, for templates that ask for its version and its kinds."""
+    about, kinds = await asyncio.gather(cluster.get("/version"), discover(cluster))
+    names = sorted({name for kind in kinds for name in (kind.version, f"{kind.version}/{kind.kind}")})
+    return *(version_flags(about["gitVersion"]) if about else ()), "--api-versions", ",".join(names)
+
+
+async def _split(text: str, namespace: str) -> Rendered:
+    manifests = await asyncio.to_thread(read_manifests, text, namespace)
+    hooks = [manifest for manifest in manifests if _events(manifest)]
+    return Rendered(by_name(manifest for manifest in manifests if not _events(manifest)), by_name(hooks))
+
+
+def _events(manifest: Object) -> str:
+    return str((manifest["metadata"].get("annotations") or {}).get(_HOOK) or "")

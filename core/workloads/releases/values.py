@@ -1,0 +1,59 @@
+"""The values that Helm gets for a release, and how plans show them."""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
+from functools import reduce
+from typing import Any
+
+from core.model.attachments.content import Values
+from core.model.attachments.values import merged
+from core.model.base import Path
+from core.model.schema.env_values import SecretValue
+from core.model.schema.release import HelmRelease, secret_references
+from core.model.schema.secret import SecretReference
+from core.store.secrets import read_secret
+from core.support.redact import HIDDEN
+from core.support.redact.objects import CHANGED, hide_secrets
+from core.workloads.releases.charts import Charts
+
+Table = dict[str, Any]
+
+
+def values_of(release: HelmRelease, charts: Charts, read: Callable[[SecretReference], str] = read_secret) -> Table:
+    """The values of the files, then those in the document with their secrets. Raises `Refusal` if one is missing."""
+    inline = copy.deepcopy(release.values)
+    for path, reference in secret_references(release.values):
+        _at(inline, path[:-1])[path[-1]] = read(SecretValue.model_validate(reference))
+    files = (content.values for path in release.values_files if isinstance(content := charts.content(path), Values))
+    return reduce(merged, (*files, inline), {})
+
+
+def secret_paths(releases: Iterable[HelmRelease]) -> set[Path]:
+    """Where any of these declarations has a secret among its values."""
+    return {path for release in releases for path, _ in secret_references(release.values)}
+
+
+def texts_at(values: Table, paths: Iterable[Path]) -> Iterator[tuple[Path, str]]:
+    """The texts that the values have at these paths."""
+    for path in paths:
+        with suppress(LookupError, TypeError):
+            if isinstance(text := _at(values, path), str) and not isinstance(_at(values, path[:-1]), str):
+                yield path, text
+
+
+def shown_values(values: Table, before: Table, secret: set[Path]) -> Table:
+    """The values without secrets, whatever their names and lengths; those that differ from `before` are marked."""
+    shown: Table = hide_secrets(values, before)
+    former = dict(texts_at(before, secret))
+    for path, text in texts_at(values, secret):
+        _at(shown, path[:-1])[path[-1]] = HIDDEN if former.get(path, text) == text else CHANGED
+    return shown
+
+
+def _at(data: Any, path: Path) -> Any:
+    for part in path:
+        data = data[part]
+    return data

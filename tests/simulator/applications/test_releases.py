@@ -1,0 +1,63 @@
+"""Helm releases in a cluster of ours, with the real program `helm`; the tests build on each other."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from tests.releases import Operator, Part, isolate_helm, manifest, needs_helm, release
+from tests.simulator.applications.conftest import Applications
+from tests.simulator.applications.documents import CLUSTER, document
+
+DOCUMENT = document()
+
+pytestmark = [needs_helm, pytest.mark.timeout(600)]
+
+SITE = release(namespace="shop", values={"image": "nginx:1.29", "hook": "busybox:1.36", "claim": True})
+
+
+def _pod(name: str) -> Part:
+    return {"kind": "KubernetesPod", "name": name, "applications": [{"name": "site", "image": "nginx:1.29"}]}
+
+
+def _in_cluster(*components: Part) -> str:
+    return document(CLUSTER, *(component | {"cluster": "alpha"} for component in components))
+
+
+@pytest.fixture
+def operator(lab: Applications, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Operator:
+    isolate_helm(monkeypatch, tmp_path)
+    return Operator(lab, tmp_path, _in_cluster)
+
+
+async def test_a_new_cluster_gets_its_components_in_the_order_of_the_document(operator: Operator) -> None:
+    settings = manifest("raw", {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "late"}})
+    components = _pod("db"), SITE, settings, _pod("web")
+    plan = await operator.plan(*components)
+    for change in ("create Namespace shop", "create Deployment shop/shop", "run hook Job shop/shop-migrate"):
+        assert change in plan
+    assert "could not be checked" not in plan
+
+    await operator.deploy(*components)
+    expected = ["db is ready", "Helm release shop", "raw objects of raw", "Deployment web"]
+    finished = [text.split(": ")[1] for text in operator.lab.report.texts if ": finished in " in text]
+    assert [title for title in finished if title in expected] == expected
+    status = await operator.lab.component("shop")
+    assert (status.namespace, status.version, status.ready_replicas, status.replicas) == ("shop", "1.0.0", 1, 1)
+    assert await operator.lab.condition("Ready", "shop") == ("True", "revision 1 of shop-1.0.0 is deployed")
+
+
+async def test_a_release_that_does_not_get_ready_says_why_and_stops_no_pod(operator: Operator) -> None:
+    broken = release(namespace="shop", timeout=5, values={"image": "example.org/no-such-image:1", "claim": True})
+    message = await operator.failure(broken, _pod("other"))
+    assert "not ready after 5 s without progress\nDeployment shop/shop: " in message
+    assert "ImagePull" in message
+    assert (await operator.lab.component("other")).ready_replicas == 2
+
+
+async def test_a_release_leaves_with_its_claim_and_its_namespace(operator: Operator, lab: Applications) -> None:
+    assert await operator.losses() == ["shop/shop-data"]
+    await operator.deploy()
+    async with lab.cluster() as cluster:
+        assert await cluster.get("/api/v1/namespaces/shop/configmaps/shop") is None
