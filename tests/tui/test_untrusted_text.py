@@ -34,6 +34,7 @@ async def test_no_widget_paints_a_control_character(console: Open, fake: FakeBac
     fake.contexts.known = {str(cluster): ContextDetails("v1.36.4", ("default",))}
     async with console((160, 45)) as driven:
         await driven.until(lambda: "web-" in driven.content)
+        await driven.press("z")
         driven.main.show_notice(Notice(NAME))
         await driven.main.query_one("#side").mount(Static(f"forgetful {NAME}", markup=False))
         await driven.until(lambda: "forgetful" in painted(driven))

@@ -161,9 +161,13 @@ class Commands:
         screen.show_notice(Notice(f"{text} notified of changes to {subject}", "ready"))
 
     async def _read_only(self, command: Command) -> None:
-        if command.words or self._screen.line is None:
-            raise CommandError("`:read-only` switches the selected environment or context, and takes no arguments")
-        await toggle_read_only(self._screen, self._screen.line.environment.environment)
+        """Switch the place of the table, which may be another one than that of the selected line."""
+        line = self._screen.line
+        places = {cluster.environment for cluster in self._screen.pane.clusters}
+        places = places or ({line.environment.environment} if line is not None else set())
+        if command.words or len(places) != 1:
+            raise CommandError("`:read-only` takes no arguments: show one environment or context first")
+        await toggle_read_only(self._screen, places.pop())
 
     async def _logs(self, command: Command) -> None:
         from tui.logs.logs_screen import LogScreen

@@ -74,9 +74,9 @@ class Notifications:
     async def _watch(self, target: Target) -> None:
         # Releases are listed by their Secrets, which have other names.
         fields = "" if target.kind == RELEASE else f"metadata.name={target.name}"
-        query = TableQuery(
-            (target.cluster,), target.kind.id, (target.namespace,) if target.namespace else (), "", fields
-        )
+        columns = tuple(column for view in self._shared.views for column in view.columns)
+        namespaces = (target.namespace,) if target.namespace else ()
+        query = TableQuery((target.cluster,), target.kind.id, namespaces, fields=fields, columns=columns)
         try:
             async with self._shared.backend().tables.listing(query) as listing:
                 await self._follow(listing, target)
@@ -86,6 +86,7 @@ class Notifications:
 
     async def _follow(self, listing: Listing, target: Target) -> None:
         subject, before, known, lost = f"{target} in {target.cluster}", None, False, False
+        version = getattr(getattr(target.row, "metadata", None), "resource_version", "")
         async for _ in listing.changes():
             trouble = next((source.trouble for source in listing.sources if source.since is not None), "")
             if trouble and not lost:
@@ -98,7 +99,10 @@ class Notifications:
             if known and (change := describe_change(listing.shape, before, row, self._shared.clock())):
                 state = STATE_OF[listing.shape.health(row)] if row is not None else "degraded"
                 self._report(Notice(f"{subject}: {change}", state))
-            before, known = row, True
+            elif version and (row is None or row.row.metadata.resource_version != version):
+                # Between the key and the first list; the table's row may have other cells, and cannot be compared.
+                self._report(Notice(f"{subject}: {'deleted' if row is None else 'changed'}", "degraded"))
+            before, known, version = row, True, ""
 
 
 def _name_of(target: Target) -> _Name:

@@ -104,7 +104,7 @@ class OrderedKeysApp(App[None], inherit_bindings=False):
 
     def _is_opening(self, screens: Sequence[Screen[Any]]) -> bool:
         """Whether something is still being opened; a new screen is what the keys were waiting for."""
-        return self._opening is not None and self._opening.is_pending() and self.is_running and self.screen in screens
+        return self._opening is not None and self.is_running and self._opening.is_pending() and self.screen in screens
 
     def _is_text(self, event: Key) -> bool:
         """Whether the focused widget takes it as text."""

@@ -126,6 +126,13 @@ async def test_the_commands_of_k9s_need_no_keymap(console: Open, kubeconfig: Fak
         await shows(driven, "nodes")
 
 
+async def test_read_only_switches_the_context_of_the_table(console: Open, kubeconfig: FakeBackend) -> None:
+    async with console() as driven:
+        await command(driven, "pods @test")
+        await command(driven, "read-only")
+        await driven.until(lambda: kubeconfig.live.read_only_list == {"@test"})
+
+
 # Keys
 
 

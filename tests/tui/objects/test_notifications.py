@@ -17,6 +17,7 @@ from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import NOON
 from tests.tui.fakes.live_data import KINDS, listing, pod
 from tests.tui.main.test_namespaces import command
+from tests.tui.objects.tables import last_query
 from tests.tui.snapshots import screen_text
 from tui.objects.notifications import MOST_WATCHED, describe_change
 
@@ -92,3 +93,15 @@ def test_each_version_of_a_config_map_is_an_edit() -> None:
     before = LiveRow("a", PROD, CONFIG_MAP, ServerRow(Metadata(name="a", resource_version="1")))
     after = with_metadata(before, resource_version="2")
     assert describe_change(server_shape(CONFIG_MAP, ()), before, after, NOON) == "edited"
+
+
+async def test_a_change_before_the_watch_begins_is_reported_and_own_columns_are_watched(
+    console: Open, kubeconfig: FakeBackend
+) -> None:
+    async with console(settings='views.pods.columns = [{ title = "QOS", path = ".status.qosClass" }]') as driven:
+        await driven.until(lambda: NAME in driven.content)
+        kubeconfig.live.listings["pods"] = listing("Pod", [pod(NAME, namespace="kube-system", cluster=PROD, version=2)])
+        await driven.press("m")
+        await driven.until(lambda: driven.notice.endswith(f"{NAME} in @prod: changed"))
+        query = last_query(kubeconfig)
+        assert (query.fields, [column.title for column in query.columns]) == (f"metadata.name={NAME}", ["QOS"])
