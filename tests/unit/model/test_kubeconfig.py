@@ -31,7 +31,7 @@ def test_a_cluster_on_real_machines_serves_host_names() -> None:
     [
         (
             PROD + CLUSTER,
-            "components[0].kind: found KubernetesCluster; allowed: one of KubernetesPod, KubernetesManifest, HelmRelease",
+            "kind: found KubernetesCluster; allowed: one of KubernetesPod, KubernetesManifest, HelmRelease",
         ),
         (PROD + "  - {kind: DockerStandaloneHost, name: box}\n", "exists, and has no machines"),
         (PROD + SITE % (", cluster: a", "{port: 80}"), 'found "a"; allowed: no cluster: the provider kubeconfig has'),
