@@ -5,10 +5,13 @@ from __future__ import annotations
 import zlib
 from collections.abc import Mapping
 from functools import lru_cache
+from typing import TYPE_CHECKING
 
-from core.model.attachments.content import Content, decode
 from core.store.database import Database
 from core.store.environments import Environments
+
+if TYPE_CHECKING:
+    from core.model.attachments.content import Content
 
 _INSERT = "INSERT OR IGNORE INTO attachments (environment, digest, content) VALUES (?, ?, ?)"
 _COPY = """
@@ -49,4 +52,7 @@ class Attachments:
 
 @lru_cache(maxsize=64)
 def _decoded(compressed: bytes) -> Content:
+    # Every command opens the store, and few need msgspec.
+    from core.model.attachments.content import decode
+
     return decode(zlib.decompress(compressed))

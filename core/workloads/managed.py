@@ -18,9 +18,8 @@ from core.kube.client.waiting import wait_until
 from core.kube.objects.pod_progress import watching_pods
 from core.kube.operations.scale import scale
 from core.kube.rows import PodRow, ReplicationControllerRow, ServiceRow
-from core.model.checks.manifests import manifest_contradictions
+from core.model.checks.manifests import object_contradictions
 from core.model.ports.endpoint import Endpoint
-from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.pod import KubernetesPod
 from core.support.deadlines import Deadline
 from core.support.errors import Refusal, Trouble
@@ -201,10 +200,9 @@ def _validate(kind: str, definition: Object, where: str) -> Object:
     Raises:
         Refusal: the definition has another kind or namespace, or is invalid; the message names the fields.
     """
-    component = KubernetesManifest(name="by-hand", cluster=where, manifests=(definition,))
-    if contradictions := list(manifest_contradictions(component, ())):
+    if contradictions := list(object_contradictions(definition, ())):
         problems = "; ".join(
-            f"{'.'.join(map(str, contradiction.path[2:]))}: {contradiction.found}; allowed: {contradiction.allowed}"
+            f"{'.'.join(map(str, contradiction.path))}: {contradiction.found}; allowed: {contradiction.allowed}"
             for contradiction in contradictions
         )
         raise Refusal(f"invalid definition: {problems}", where=where)

@@ -98,6 +98,7 @@ async def test_secrets_reach_the_chart_and_nothing_else(
         assert not [text for text in (*texts, *stored) if secret in text]
 
 
+@pytest.mark.long
 async def test_changes_by_hand_are_shown_and_undone(operator: Administrator) -> None:
     await operator.deploy(release())
     await operator.helm("upgrade", "shop", str(operator.folder / "shop"), "--set=greeting=Moin")
@@ -117,6 +118,7 @@ async def test_changes_by_hand_are_shown_and_undone(operator: Administrator) -> 
     await operator.deploy(release())
 
 
+@pytest.mark.long
 async def test_the_release_of_somebody_else_is_refused_until_it_is_handed_over(operator: Administrator) -> None:
     await operator.deploy()
     await operator.helm("install", "shop", str(operator.folder / "shop"))
@@ -151,6 +153,7 @@ async def test_claims_that_helm_deletes_are_losses_and_a_release_outlives_its_co
     assert (await operator.get("persistentvolumeclaims", "shop-data"))["metadata"]["uid"] == uid
 
 
+@pytest.mark.long
 async def test_a_manifest_may_use_the_kinds_of_a_release_before_it(operator: Administrator) -> None:
     components = release(values={"objects": [DEFINITION]}), manifest("tills", till("ours"))
     plan = await operator.plan(*components)
@@ -164,6 +167,7 @@ async def test_a_manifest_may_use_the_kinds_of_a_release_before_it(operator: Adm
     await operator.deploy()
 
 
+@pytest.mark.long
 async def test_a_namespace_goes_with_its_last_release_also_if_a_manifest_declared_it(operator: Administrator) -> None:
     space = manifest("space", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "declared"}})
     await operator.deploy(space, release(namespace="declared"), *(release(name, namespace="made") for name in "ab"))
@@ -201,6 +205,7 @@ async def test_a_run_that_is_killed_in_a_hook_is_continued(operator: Administrat
     assert any("was left pending-install, and is dropped" in text for text in operator.lab.report.texts)
 
 
+@pytest.mark.long
 async def test_a_failed_hook_is_reported_and_the_next_deployment_upgrades(operator: Administrator) -> None:
     message = await operator.failure(release(timeout=2, values={"hook": "busybox"}))
     assert "helm: failed pre-install" in message

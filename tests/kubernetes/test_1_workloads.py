@@ -6,7 +6,6 @@ At the end the README's document is deployed again, for the tests that come afte
 from __future__ import annotations
 
 import json
-import shutil
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
@@ -21,6 +20,9 @@ from tests.kubernetes.applications import pod
 from tests.kubernetes.lab import Lab, document, public_url
 from tests.kubernetes.probes import eventually, fetch
 from tests.kubernetes.steady_requests import Requests
+from tests.mirror import store
+from tests.mirror.charts import published, repository, version_of
+from tests.releases import needs_helm, release
 
 pytestmark = pytest.mark.long
 
@@ -75,7 +77,7 @@ def test_a_rolling_update_loses_no_request_and_takes_no_reload(deployed: Lab, ku
     assert nodes() == ["kube-2", "kube-3"]
 
 
-@pytest.mark.skipif(not shutil.which("helm"), reason="needs the program helm")
+@needs_helm
 def test_helm_waits_for_a_load_balancer_and_a_claim(deployed: Lab, kubeconfig: Path, tmp_path: Path) -> None:
     """The chart is the one that Helm itself writes, with a claim."""
     helm = ["helm", "--kubeconfig", str(kubeconfig), "--namespace", "chart"]
@@ -114,6 +116,31 @@ def test_helm_waits_for_a_load_balancer_and_a_claim(deployed: Lab, kubeconfig: P
     ]
     kubectl("delete", "namespace", "chart", "--timeout=150s")
     eventually(lambda: "chart/data" not in kubectl("get", "pv"), "the volume's removal")
+
+
+@needs_helm
+def test_a_published_chart_runs_as_a_declared_release(deployed: Lab, kubeconfig: Path, tmp_path: Path) -> None:
+    """A second metrics-server, which is ready only once it has read a kubelet; the add-on keeps the API."""
+    chart, declaration = published("metrics-server"), json.loads(document(deployed.registry))
+    values = {
+        "image": {"tag": f"v{store.versions()['metrics-server']}"},
+        "apiService": {"create": False},
+        "args": ["--kubelet-insecure-tls"],
+    }
+    with repository(tmp_path, chart) as url:
+        source = {"chart": "metrics-server", "repository": url, "version": version_of(chart)}
+        declaration["components"].append(
+            release("second", cluster="alpha", namespace="second", values=values, **source)
+        )
+        try:
+            deploy(deployed, json.dumps(declaration))
+            assert deployed.component("lab", "second")["ready_replicas"] == 1
+            assert deployed.plan("lab") == []
+        finally:
+            deploy(deployed, document(deployed.registry))
+    assert "second" not in deployed.kubectl(
+        kubeconfig, "get", "deployments,clusterroles", "--all-namespaces", "-o", "name"
+    )
 
 
 def test_every_node_has_metrics(deployed: Lab, kubeconfig: Path) -> None:

@@ -102,7 +102,7 @@ class Installation:
             async with cluster_flags(cluster, self._name.namespace) as flags:
                 words = ("upgrade", *await self._upgrade_flags(cluster, number), *flags)
                 await upgrade.request.run(*words, timeout=helm_seconds(self._release), keep_open=[lock])
-        report(f"{self._name} {'upgraded' if upgrade.installed else 'installed'}: {upgrade.chart}, revision {number}")
+        report(f"{self._name} {'upgraded' if number > 1 else 'installed'}: {upgrade.chart}, revision {number}")
 
     async def _observe(self) -> tuple[Installed | None, dict[ObjectRef, Object]]:
         if not self._context.exists():
