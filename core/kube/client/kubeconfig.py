@@ -42,7 +42,8 @@ def resolve_context(kubeconfig: Kubeconfig | KubeContext, name: str, context: st
     if isinstance(kubeconfig, Path):
         contexts = read_contexts([kubeconfig])
     else:
-        contexts = merge_kubeconfigs([(kubeconfig, Path("kubeconfig"))])
+        # It names no files, and the working directory may have been deleted.
+        contexts = merge_kubeconfigs([(kubeconfig, Path("/kubeconfig"))])
     wanted = context or contexts.current
     resolved = contexts.by_name.get(wanted)
     if resolved is None or resolved.trouble:

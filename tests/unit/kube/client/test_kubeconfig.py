@@ -5,11 +5,13 @@ from __future__ import annotations
 import json
 import subprocess
 import sys
+from pathlib import Path
 from typing import Any
 
 import pytest
 
 from core.kube.client.api import Cluster
+from core.kube.client.kubeconfig import resolve_context
 from core.support.errors import Trouble
 from tests.unit.kube.conftest import kubeconfig
 from tests.unit.kube.samples import PODS
@@ -60,3 +62,9 @@ async def test_a_faulty_kubeconfig_is_explained(changes: dict[str, Any], reason:
     async with Cluster(_config(_SERVER, {}) | changes, "alpha") as cluster:
         with pytest.raises(Trouble, match=reason):
             await cluster.get(PODS)
+
+
+def test_an_environments_kubeconfig_needs_no_working_directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    tmp_path.rmdir()
+    assert resolve_context(_config(_SERVER, {}), "alpha").server == _SERVER["server"]
