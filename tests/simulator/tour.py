@@ -86,7 +86,7 @@ async def tour(guide: Guide) -> None:
     await guide.press("P")
     await guide.see("The plan: steps by machine, votes, nothing touched yet", "Plan of lab", "nothing has been changed")
     await guide.press("D")
-    await guide.see("The run: its stages, and what it waits for", "Deployment 1", "control plane")
+    await guide.see("The run: its stages, and what it waits for", "Deployment 1", "add-ons")
     await guide.see("It is done", "succeeded")
     await guide.press("1", "escape")
     await guide.select("lab", "alpha")
