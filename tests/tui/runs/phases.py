@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 import importlib
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
@@ -72,7 +72,22 @@ def _arguments(module: Module, name: str, place: int, keyword: str) -> Iterator[
     for call, around in module.calls:
         if getattr(call.func, "attr", getattr(call.func, "id", "")) == name:
             named = [argument.value for argument in call.keywords if argument.arg == keyword]
-            yield from ((argument, around) for argument in named or call.args[place : place + 1])
+            yield from ((argument, around) for argument in named or _unpacked(call, around)[place : place + 1])
+
+
+def _unpacked(call: ast.Call, around: tuple[Function, ...]) -> list[ast.expr]:
+    """The positional arguments, with the items of starred tuples, also of those in local variables."""
+    arguments: list[ast.expr] = []
+    for argument in call.args:
+        starred = argument.value if isinstance(argument, ast.Starred) else None
+        values = _assigned(starred.id, around) if isinstance(starred, ast.Name) else [starred]
+        arguments += values[0].elts if len(values) == 1 and isinstance(values[0], ast.Tuple) else [argument]
+    return arguments
+
+
+def _assigned(name: str, around: tuple[Function, ...]) -> Sequence[ast.expr | None]:
+    assignments = (node for function in around for node in ast.walk(function) if isinstance(node, ast.Assign))
+    return [node.value for node in assignments if ast.unparse(node.targets[0]) == name]
 
 
 def _parameter(module: Module, argument: ast.expr, around: tuple[Function, ...]) -> tuple[str, str, int, str] | None:
@@ -94,8 +109,7 @@ def _values(module: Module, argument: ast.expr, around: tuple[Function, ...]) ->
         return set()
     if argument.id.isupper():
         return {getattr(importlib.import_module(module.name), argument.id)}
-    assignments = (node for function in around for node in ast.walk(function) if isinstance(node, ast.Assign))
-    values = [node.value for node in assignments if ast.unparse(node.targets[0]) == argument.id]
+    values = _assigned(argument.id, around)
     literals = [value.value for value in values if isinstance(value, ast.Constant)]
     return set(map(str, literals)) if len(literals) == len(values) else set()
 
