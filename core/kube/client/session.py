@@ -68,7 +68,7 @@ class Session:
         self.kubeconfig = kubeconfig
         self.servers = servers
         self._context_name = context
-        self.responses: WeakSet[ClientResponse] = WeakSet()
+        self._responses: WeakSet[ClientResponse] = WeakSet()
         """The responses that may still be read."""
         self._retired = ""
         self._name = name
@@ -198,6 +198,12 @@ class Session:
         if client is not None:
             await client.close()
 
+    def track(self, response: ClientResponse, connection: Connection) -> None:
+        """Have a response end with its pool, which may have been closed since the headers arrived."""
+        self._responses.add(response)
+        if connection.pool.closed and not response.content.is_eof():
+            response.close()
+
     async def retire(self, reason: str) -> None:
         """Close all connections permanently; every further request is refused with this reason."""
         self._retired = reason
@@ -205,7 +211,7 @@ class Session:
 
     async def _interrupt(self) -> None:
         # Closing the pool alone would leave the readers of watches and logs waiting for ever.
-        for response in list(self.responses):
+        for response in list(self._responses):
             response.close()
         await self.close()
 

@@ -155,7 +155,6 @@ class Transport:
             ) as response:
                 if response.status >= 400 and not (absent_ok and response.status == 404):
                     raise self._status_error(response.status, await response.read(), response.headers, method, path)
-                self._session.responses.add(response)
                 yield response
         except aiohttp.SocketTimeoutError:
             raise StreamTimeout(f"{path}: no data was received for too long", where=self._name) from None
@@ -205,6 +204,7 @@ class Transport:
             response = await connection.pool.request(
                 method, f"{connection.host}{path}", headers=connection.headers, **options, **connection.options
             )
+            self._session.track(response, connection)
             if not self._session.renew(connection, response.status) or last:
                 break
             response.release()

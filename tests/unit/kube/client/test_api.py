@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import asyncio
 import subprocess
 import sys
 import time
 from pathlib import Path
+from typing import Any
 
 import pytest
+from aiohttp import ClientResponse
 
 from core.kube.client.api import Cluster
 from core.kube.client.errors import Busy, Conflict, Forbidden
@@ -38,6 +41,22 @@ async def test_an_idle_connection_is_reused(api: FakeApi, cluster: Cluster, monk
         monkeypatch.setattr("aiohttp.connector.monotonic", lambda later=now + seconds: later)
         assert await cluster.get(f"{PODS}/web")
         assert len(api.peers) == connections, f"after {seconds} s"
+
+
+async def test_a_watch_that_begins_as_the_client_is_retired_ends(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    start = ClientResponse.start
+
+    async def start_and_retire(response: ClientResponse, connection: Any) -> ClientResponse:
+        await start(response, connection)
+        await cluster.retire("another server")
+        return response
+
+    monkeypatch.setattr(ClientResponse, "start", start_and_retire)
+    with pytest.raises(Unreachable):
+        async with asyncio.timeout(30), cluster.stream(PODS, [("watch", "true"), ("resourceVersion", "0")]) as response:
+            await response.content.read()
 
 
 async def test_a_list_contains_all_pages(api: FakeApi, cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
