@@ -212,3 +212,54 @@ async def test_a_failed_hook_is_reported_and_the_next_deployment_upgrades(operat
     assert await operator.lab.condition("Ready", "shop") == ("False", "revision 1 is failed")
     await operator.deploy(release())
     assert base64.b64decode((await operator.get("secrets", "shop"))["data"]["token"])
+
+
+@pytest.mark.long
+async def test_a_renamed_release_gets_the_names_that_the_former_one_had(operator: Administrator) -> None:
+    values = {"objects": [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "fixed"}}]}
+    await operator.deploy(release(values=values))
+    await operator.deploy(release("store", values=values))
+    assert (await operator.get("configmaps", "fixed"))["metadata"]["annotations"][
+        "meta.helm.sh/release-name"
+    ] == "store"
+    assert (await operator.helm("list", "--short")).split() == ["store"]
+
+
+@pytest.mark.long
+async def test_the_claims_of_replicas_that_leave_are_losses(operator: Administrator) -> None:
+    def declared(replicas: int) -> dict[str, Any]:
+        claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
+        spec = {
+            "replicas": replicas,
+            "podManagementPolicy": "Parallel",
+            "persistentVolumeClaimRetentionPolicy": {"whenScaled": "Delete"},
+            "selector": {"matchLabels": {"app": "db"}},
+            "template": {"metadata": {"labels": {"app": "db"}}, "spec": {"containers": [{"name": "a", "image": "a"}]}},
+            "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": claim}],
+        }
+        database = {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"}, "spec": spec}
+        return release(wait=False, values={"objects": [database]})
+
+    await operator.deploy(declared(2))
+    while not await operator.get("persistentvolumeclaims", "data-db-1"):
+        await asyncio.sleep(0.1)
+    assert await operator.losses(declared(1)) == [f"{operator.namespace}/data-db-1"]
+
+
+@pytest.mark.long
+async def test_a_revision_that_somebody_else_is_making_is_left_alone(operator: Administrator) -> None:
+    await operator.deploy(release())
+    await operator.helm("upgrade", "shop", str(operator.folder / "shop"))
+    revision = paths.item("v1", "secrets", operator.namespace, "sh.helm.release.v1.shop.v2")
+    await operator.cluster.patch(revision, {"metadata": {"labels": {"status": "pending-upgrade"}}})
+    assert "revision 2 is pending-upgrade, and no deployment began it" in await operator.failure(release())
+    assert await operator.cluster.get(revision)
+
+
+@pytest.mark.long
+async def test_a_plan_warns_of_an_upgrade_that_the_cluster_would_refuse_now(operator: Administrator) -> None:
+    await operator.deploy(release())
+    unknown = {"apiVersion": "nobody.example.org/v1", "kind": "Riddle", "metadata": {"name": "a"}}
+    plan = await operator.plan(release(values={"objects": [unknown]}))
+    assert "! as the cluster is now, the upgrade fails: helm: " in plan
+    assert "+ create Riddle" in plan

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from pathlib import Path
 
 import pytest
@@ -48,10 +49,16 @@ async def test_a_new_cluster_gets_its_components_in_the_order_of_the_document(op
     assert await operator.lab.condition("Ready", "shop") == ("True", "revision 1 of shop-1.0.0 is deployed")
 
 
-async def test_a_release_that_does_not_get_ready_says_why_and_stops_no_pod(operator: Operator) -> None:
-    broken = release(namespace="shop", timeout=5, values={"image": "example.org/no-such-image:1", "claim": True})
-    message = await operator.failure(broken, _pod("other"))
-    assert "not ready after 5 s without progress\nDeployment shop/shop: " in message
+async def test_a_release_that_does_not_get_ready_says_why_and_stops_no_pod(
+    operator: Operator, lab: Applications
+) -> None:
+    broken = release(namespace="shop", values={"image": "example.org/no-such-image:1", "claim": True})
+    await operator.deploy(broken | {"wait": False})
+    async with lab.cluster() as cluster:
+        while b"ImagePull" not in (await cluster.fetch("/api/v1/namespaces/shop/pods") or b""):
+            await asyncio.sleep(0.1)
+    message = await operator.failure(broken | {"timeout": 1}, _pod("other"))
+    assert "not ready after 1 s without progress\nDeployment shop/shop: " in message
     assert "ImagePull" in message
     assert (await operator.lab.component("other")).ready_replicas == 2
 
