@@ -106,10 +106,9 @@ class EnvironmentContext:
         self.clusters: dict[str, ClusterContext] = {}
         self.hosts: dict[str, HostContext] = {}
         self._apis: dict[tuple[object, ...], Cluster] = {}
-        provider, names = environment.provider, frozenset(taken)
-        self.existing = (
-            ExistingCluster(store, environment, provider, names) if isinstance(provider, Kubeconfig) else None
-        )
+        self.existing: ExistingCluster | None = None
+        if isinstance(provider := environment.provider, Kubeconfig):
+            self.existing = ExistingCluster(store, environment, provider, frozenset(taken))
 
     async def close(self) -> None:
         await asyncio.gather(*(api.close() for api in self._apis.values()))

@@ -48,14 +48,9 @@ def before_releases(steps: list[Step]) -> Step:
 
 def _release_steps(context: WorkloadContext, installation: Installation, release: HelmRelease) -> list[Step]:
     name, readiness = release.name, Readiness(context, release)
-    install = Step(
-        *(f"{name}/{RELEASE}", name, name, RELEASE, f"Helm release {release.release_name}"),
-        installation.probe,
-        installation.apply,
-        deadline=deadline_for(helm_seconds(release)),
-        advice=installation.advice,
-        losses=installation.losses,
-    )
-    identity = f"{name}/ready", name, name, READY, f"{name} is ready"
-    ready = Step(*identity, readiness.probe, readiness.apply, frozenset({install.id}), deadline_for(release.timeout))
+    title, deadline = f"Helm release {release.release_name}", deadline_for(helm_seconds(release))
+    install = Step(f"{name}/{RELEASE}", name, name, RELEASE, title, installation.probe, installation.apply)
+    ready = Step(f"{name}/ready", name, name, READY, f"{name} is ready", readiness.probe, readiness.apply)
+    install = replace(install, deadline=deadline, advice=installation.advice, losses=installation.losses)
+    ready = replace(ready, requires=frozenset({install.id}), deadline=deadline_for(release.timeout))
     return [install, ready] if release.wait else [install]
