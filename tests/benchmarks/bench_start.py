@@ -1,9 +1,11 @@
 """From the start of a console to a cluster's pods, beside k9s and sofka: `python -m tests.benchmarks.bench_start`.
 
-Options: `[PODS] [RUNS]`, by default 2000 and 5. All consoles run in tmux, one after another in each round, on the same
-real API server (`tests.mirror.build` builds it). A console has started when the screen shows the number of pods; then a
-filter that fits one pod is typed and cleared, and a first table of Deployments opened. k9s and sofka take part if they
-are in $PATH. The method is that of sofka's own benchmark (docs/benchmark-k9s.md there).
+Options: `[PODS,…] [RUNS]`, by default 20,2000,10000 and 5. All consoles run in tmux, one after another in each round,
+on the same real API server (`tests.mirror.build` builds it). A console has started when the screen shows pods and their
+number; then a filter that fits one pod is typed and cleared, and a first table of Deployments opened. k9s and sofka
+take part if they are in $PATH. The method is that of sofka's own benchmark (docs/benchmark-k9s.md there).
+
+k9s looks for its newest release on the internet; the benchmark also runs in a network namespace with only loopback.
 """
 
 from __future__ import annotations
@@ -18,6 +20,7 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from itertools import pairwise
 from pathlib import Path
 from statistics import median
 from typing import Any
@@ -26,12 +29,16 @@ import yaml
 
 from core.kube.client.api import Cluster
 from tests.apiserver.servers import obstacle, running
+from tests.benchmarks.calibration import calibrate
 
 _DEADLINE = 60.0
 _SESSION = "bench"
 _FIRST = "web-00001"
 _RESTING = 2.0
 """Seconds between the start and the first key, in which a console loads what it loads later."""
+
+_WITHOUT_ROUTE = ("--advertise-address=192.0.2.1", "--endpoint-reconciler-type=none")
+"""Without these, the API server does not start where there is no default route."""
 
 COMMANDS: Mapping[str, Sequence[str]] = {
     "gondolier": (sys.executable, "-m", "tui", "-A", "pods"),
@@ -42,7 +49,7 @@ COMMANDS: Mapping[str, Sequence[str]] = {
 
 def main() -> None:
     """Print the medians of each console, or why it does not take part."""
-    count = int(sys.argv[1]) if len(sys.argv) > 1 else 2000
+    counts = sorted(map(int, (sys.argv[1] if len(sys.argv) > 1 else "20,2000,10000").split(",")))
     rounds = int(sys.argv[2]) if len(sys.argv) > 2 else 5
     if reason := obstacle() or ("" if shutil.which("tmux") else "tmux is not installed"):
         print(f"not measured: {reason}")
@@ -50,13 +57,23 @@ def main() -> None:
     present = {name: words for name, words in COMMANDS.items() if shutil.which(words[0])}
     for name in COMMANDS.keys() - present.keys():
         print(f"{name} is not in $PATH, so it does not take part")
-    with tempfile.TemporaryDirectory(prefix="gondolier-bench-") as place, running(Path(place)) as config:
-        asyncio.run(_fill(config, count))
-        results: dict[str, list[Mapping[str, float]]] = {name: [] for name in present}
-        for number in range(rounds):
-            for name in sorted(present, reverse=bool(number % 2)):
-                results[name].append(_measure(present[name], Path(place), count))
-    _print(results, count)
+    with (
+        tempfile.TemporaryDirectory(prefix="gondolier-bench-") as place,
+        running(Path(place), flags=_WITHOUT_ROUTE) as config,
+    ):
+        for existing, count in pairwise([0, *counts]):
+            asyncio.run(_fill(config, range(existing, count)))
+            _print(_alternate(present, Path(place), count, rounds), count)
+
+
+def _alternate(
+    commands: Mapping[str, Sequence[str]], place: Path, count: int, rounds: int
+) -> Mapping[str, Sequence[Mapping[str, float]]]:
+    results: dict[str, list[Mapping[str, float]]] = {name: [] for name in commands}
+    for number in range(rounds):
+        for name in sorted(commands, reverse=bool(number % 2)):
+            results[name].append(_measure(commands[name], place, count))
+    return results
 
 
 def _print(results: Mapping[str, Sequence[Mapping[str, float]]], count: int) -> None:
@@ -66,11 +83,14 @@ def _print(results: Mapping[str, Sequence[Mapping[str, float]]], count: int) -> 
     for name, runs in results.items():
         times = "".join(f"{median(run[title] for run in runs) * 1000:>13.0f} ms" for title in titles)
         print(f"{name:<12}{times}{median(run['memory'] for run in runs):>13.0f} MB")
-    print(f"a screen capture takes {median(_capture_time() for _ in range(20)) * 1000:.1f} ms")
+    starts = {name: median(run["start"] for run in runs) for name, runs in results.items()}
+    if "k9s" in starts:
+        print(f"the start takes {starts['gondolier'] / starts['k9s']:.2f} of k9s' time; the target is at most 0.8")
+    print(f"{calibrate()}; a screen capture takes {median(_capture_time() for _ in range(20)) * 1000:.1f} ms")
 
 
-async def _fill(config: dict[str, Any], count: int) -> None:
-    """Make the pods and a Deployment; no kubelet runs here, so the pods stay pending."""
+async def _fill(config: dict[str, Any], numbers: range) -> None:
+    """Make these pods, and with the first ones a Deployment; no kubelet runs here, so the pods stay pending."""
     async with Cluster(config, "bench") as cluster:
         spec = {"containers": [{"name": "app", "image": "nginx:1.29"}]}
 
@@ -78,8 +98,10 @@ async def _fill(config: dict[str, Any], count: int) -> None:
             metadata = {"name": f"web-{number:05}", "labels": {"app": "web"}}
             await cluster.create("/api/v1/namespaces/default/pods", {"metadata": metadata, "spec": spec})
 
-        for start in range(0, count, 200):
-            await asyncio.gather(*(make(number) for number in range(start, min(start + 200, count))))
+        for start in range(0, len(numbers), 200):
+            await asyncio.gather(*map(make, numbers[start : start + 200]))
+        if numbers.start:
+            return
         labels = {"app": "idle"}
         template = {"metadata": {"labels": labels}, "spec": spec}
         idle = {"replicas": 0, "selector": {"matchLabels": labels}, "template": template}
@@ -92,7 +114,9 @@ def _measure(command: Sequence[str], place: Path, count: int) -> Mapping[str, fl
     name = f"web-{count // 2:05}"
     all_there = re.compile(rf"\b{count // 1000},?{count % 1000:03}\b" if count >= 1000 else rf"\b{count}\b")
     with _console(command, place) as terminal:
-        figures = {"start": terminal.until(lambda screen: bool(all_there.search(screen)), terminal.began)}
+        figures = {
+            "start": terminal.until(lambda screen: "web-0" in screen and bool(all_there.search(screen)), terminal.began)
+        }
         time.sleep(_RESTING)
         figures["filter"] = terminal.press(
             [f"/{name}", "Enter"], lambda screen: name in screen and "web-00001" not in screen
@@ -143,7 +167,7 @@ def _console(command: Sequence[str], place: Path) -> Iterator[_Terminal]:
         "TERM": "xterm-256color",
     }
     variables |= {f"XDG_{kind}_HOME": f"{directory}/{kind}" for kind in ("CONFIG", "DATA", "STATE", "CACHE")}
-    words = ["env", *(f"{key}={value}" for key, value in variables.items()), *command]
+    words = ["env", "-u", "PYTHONDONTWRITEBYTECODE", *(f"{key}={value}" for key, value in variables.items()), *command]
     terminal.began = time.perf_counter()
     terminal.run("new-session", "-d", "-s", _SESSION, "-x", "160", "-y", "45", "exec " + " ".join(words))
     try:
