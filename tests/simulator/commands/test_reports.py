@@ -170,6 +170,7 @@ _HISTORY = (
     *("kubeconfig lab/alpha", "why lab/alpha/node/kube-1", "changes", "incident lab/alpha", "incident lab/alpha -o -"),
     *("compare lab/alpha/default lab/alpha/default", "schema", "catalogue", "catalogue show redis", "versions"),
     f"versions update {ROOT}/core/machines/artifacts/versions.yaml",
+    "k9s .",
     *("catalogue add lab redis", "drafts lab", "plan lab", "apply lab.yaml", "up --yes lab.yaml", "deploy lab"),
     *("action lab/box restart-containers", "maintain lab", "rotate lab encryption-key", "read-only lab off"),
     *("simulator start", "simulator status", "simulator kinds", "simulator inject slow-machine lab/kube-9"),
@@ -194,6 +195,7 @@ _ELSEWHERE = {"recover"}
 def test_every_command_prints_nothing_but_json(home: Home, monkeypatch: pytest.MonkeyPatch) -> None:
     _replace_downloads_and_clouds(monkeypatch)
     Path("lab.yaml").write_text(DOCUMENT)
+    Path("aliases.yaml").write_text("aliases: {pp: v1/pods}")
     answers: dict[str, Any] = {}
     for line in _HISTORY:
         ended = gondolier(home, f"{line.format(**next(iter(answers.get('trash', [])), {}))} --json")
