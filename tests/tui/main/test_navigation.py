@@ -48,7 +48,7 @@ async def test_a_narrow_screen_without_environments_explains_how_to_create_one(
 ) -> None:
     fake.statuses.clear()
     async with console((80, 24)) as driven:
-        assert "no environments yet; :new creates one" in driven.tree
+        await driven.until(lambda: "no environments yet; :new creates one" in driven.tree)
 
 
 @pytest.mark.parametrize("size", SIZES)
