@@ -93,12 +93,13 @@ class Listing:
         self._retry_now.set()
 
     async def changes(self) -> AsyncGenerator[TableChanged, None]:
-        """Endless changes, at most ten a second."""
+        """Endless changes; rows change at most ten times a second, and the first ones come at once."""
         self._pending |= self.rows
         self._sources_changed = True
         while True:
-            yield self._batch()
-            await asyncio.sleep(FLUSH_SECONDS)
+            batch = self._batch()
+            yield batch
+            await asyncio.sleep(FLUSH_SECONDS if batch.rows or batch.gone else 0)
             await self._changed.wait()
 
     @asynccontextmanager

@@ -65,6 +65,18 @@ async def test_existing_rows_come_before_changes(api: FakeApi, cluster: Cluster)
     assert told[-1].gone == (key,)
 
 
+async def test_the_first_rows_do_not_wait_for_a_pause(
+    api: FakeApi, cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("core.kube.listings.listing.FLUSH_SECONDS", 3600)
+    api.put(f"{PODS}/a", pod("a"))
+    listing = _listing(cluster)
+    async with listing.running(), aclosing(listing.changes()) as changes:
+        batches = await _until(changes, lambda: bool(listing.rows))
+    assert not batches[0].rows
+    assert [row.name for row in batches[-1].rows] == ["a"]
+
+
 async def test_changes_of_an_object_are_combined(api: FakeApi, cluster: Cluster) -> None:
     api.put(f"{PODS}/a", pod("a"))
     listing = _listing(cluster)
