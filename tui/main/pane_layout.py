@@ -26,7 +26,8 @@ class PaneLayout:
 
     def tuck_tree(self, on: bool) -> None:
         """Show the tree only while it has the focus, unless the user has asked for both panes."""
-        self._screen.set_class(on and not self._wants_both, "-tucked")
+        # Styles depend on this class only together with the other, and updating them takes tens of milliseconds.
+        self._screen.set_class(on and not self._wants_both, "-tucked", update=self._screen.has_class("-pane"))
 
     def open_pane(self) -> None:
         """Focus the pane; if only one pane fits, show this one."""

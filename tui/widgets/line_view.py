@@ -9,6 +9,7 @@ from typing import ClassVar
 from rich.segment import Segment
 from rich.style import Style
 from textual.binding import Binding, BindingType
+from textual.color import TRANSPARENT
 from textual.events import Resize
 from textual.geometry import Region, Size
 from textual.reactive import Reactive
@@ -27,6 +28,9 @@ from tui.widgets.uncached_strip import UncachedStrip
 
 Layout = Callable[[int], Sequence[Line]]
 """Returns the lines for a width in cells."""
+
+_BLANK = -1
+"""The key of the one strip that serves for all lines past the last."""
 
 
 class LineView(ScrollView, can_focus=True, inherit_bindings=False):
@@ -62,6 +66,7 @@ class LineView(ScrollView, can_focus=True, inherit_bindings=False):
         self._styles_of: dict[tuple[Tone, bool], Style] = {}
         self._tones: Mapping[Tone, Style] = {}
         self._base = Style.null()
+        self._filter_background = TRANSPARENT
         self._borderless = False
         self._styles_outdated = True
         self._content_width = 0
@@ -125,7 +130,7 @@ class LineView(ScrollView, can_focus=True, inherit_bindings=False):
     def render_line(self, y: int) -> Strip:
         number = self.scroll_offset.y + y
         if number >= self.line_count:
-            return self._apply_filters(Strip.blank(self.size.width, self._base))
+            return self._blank()
         selection = self.text_selection
         if selection is not None:
             return self._apply_filters(self._paint_selected(number, selection))
@@ -207,11 +212,17 @@ class LineView(ScrollView, can_focus=True, inherit_bindings=False):
     def _update_styles(self) -> None:
         """Discard painted lines if the theme, the background or the borders changed."""
         self._styles_outdated = False
+        self._filter_background = self.background_colors[1]
         tones, base, bare = tone_styles(self.app), self.rich_style, not self.styles.gutter
         if tones is not self._tones or base != self._base or bare != self._borderless:
             self._tones, self._base, self._borderless = tones, base, bare
             self._styles_of.clear()
             self._strips.clear()
+
+    def _blank(self) -> Strip:
+        if _BLANK not in self._strips:
+            self._strips[_BLANK] = self._apply_filters(Strip.blank(self.size.width, self._base))
+        return self._strips[_BLANK]
 
     def _paint(self, number: int) -> Strip:
         width = self.size.width
@@ -240,9 +251,9 @@ class LineView(ScrollView, can_focus=True, inherit_bindings=False):
         filters = self.get_line_filters() if self._borderless else ()
         if not filters:
             return strip
-        segments, background = list(strip), self.background_colors[1]
+        segments = list(strip)
         for line_filter in filters:
-            segments = line_filter.apply(segments, background)
+            segments = line_filter.apply(segments, self._filter_background)
         return UncachedStrip(segments, strip.cell_length)
 
     def _segment(self, span: Span, marked: bool) -> Segment:
