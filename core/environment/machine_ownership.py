@@ -141,7 +141,7 @@ def refuse_unknown_machines(context: EnvironmentContext) -> None:
 
 
 def _is_newer(context: EnvironmentContext, machine: CloudMachine) -> bool:
-    """Whether a machine has a name that this home never gave, or is another one than recorded and refuses its keys."""
+    """Whether a machine has a name that this home never gave, or is not the recorded one and the login failed."""
     record = context.store.machines.get(context.name, machine.name)
     if record is None:
         return all(machine.name not in names for names in declared_machines(context.environment).values())
