@@ -16,8 +16,12 @@ from tests.kubernetes.closed_network import ClosedNetwork, closed_network
 from tests.kubernetes.inventory_machines import Entry, machines
 from tests.kubernetes.lab import Lab, document
 from tests.mirror import store
+from tests.mirror.charts import repository, version_of
+from tests.releases import needs_helm, release
 
-pytestmark = pytest.mark.long
+pytestmark = [pytest.mark.long, needs_helm]
+
+Component = dict[str, Any]
 
 SUBNET, SHARED, NOBODY = "10.86.0.0/24", "10.86.0.5", "10.86.0.6"
 SITE = {"name": "page", "image": "httpd:2.4", "ports": [{"port": 80, "scope": "public"}]}
@@ -47,7 +51,17 @@ def network(hosts: list[Entry]) -> Iterator[ClosedNetwork]:
         yield closed
 
 
-def declaration(hosts: list[Entry], mirror: str = "") -> dict[str, Any]:
+@pytest.fixture(scope="module")
+def chart(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Component]:
+    """A release whose repository is outside the closed network, and whose image nothing else in the cluster has."""
+    folder = tmp_path_factory.mktemp("charts")
+    subprocess.run(["helm", "create", folder / "site"], check=True, capture_output=True)
+    with repository(folder, folder / "site") as url:
+        source = {"chart": "site", "repository": url, "version": version_of(folder / "site")}
+        yield release("site", cluster="alpha", values={"image": {"repository": "httpd", "tag": "2.4"}}, **source)
+
+
+def declaration(hosts: list[Entry], chart: Component, mirror: str = "") -> dict[str, Any]:
     """The base image lacks keepalived and Docker; one image is named by its digest."""
     single = {"count": 1, "max": 1}
     base: dict[str, Any] = json.loads(
@@ -56,7 +70,7 @@ def declaration(hosts: list[Entry], mirror: str = "") -> dict[str, Any]:
     digest = json.loads((store.image_layout("busybox") / "index.json").read_text())["manifests"][0]["digest"]
     idle = {"name": "idle", "image": f"busybox:1.36@{digest}", "command": ["sleep", "3600"]}
     box: dict[str, Any] = {"kind": "DockerStandaloneHost", "name": "box", "applications": [SITE]}
-    base["components"] += [box, pod("idle", idle)]
+    base["components"] += [box, pod("idle", idle), chart]
     for part in (base["components"][0], box):
         part["registry"] = {"mirror": mirror} if mirror else {}
     return base | {"environment": "closed", "provider": {"kind": "inventory", "machines": hosts}}
@@ -68,9 +82,9 @@ def apply(lab: Lab, declared: dict[str, Any]) -> None:
 
 
 @pytest.fixture(scope="module")
-def bundle(lab: Lab, hosts: list[Entry], tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
+def bundle(lab: Lab, hosts: list[Entry], chart: Component, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
     file = tmp_path_factory.mktemp("carried") / "closed.bundle"
-    apply(lab, declaration(hosts, lab.registry))
+    apply(lab, declaration(hosts, chart, lab.registry))
     output = lab.run("bundle", "closed", str(file), "--image", "redis:8.2")
     lab.run("abandon", "closed")
     print(output)
@@ -81,9 +95,11 @@ def bundle(lab: Lab, hosts: list[Entry], tmp_path_factory: pytest.TempPathFactor
 
 
 @pytest.fixture(scope="module")
-def inside(bundle: Path, hosts: list[Entry], network: ClosedNetwork, tmp_path_factory: pytest.TempPathFactory) -> Lab:
+def inside(
+    bundle: Path, hosts: list[Entry], chart: Component, network: ClosedNetwork, tmp_path_factory: pytest.TempPathFactory
+) -> Lab:
     offline = Inside(tmp_path_factory.mktemp("inside"), "", network.enter)
-    apply(offline, declaration(hosts) | {"bundle": str(bundle)})
+    apply(offline, declaration(hosts, chart) | {"bundle": str(bundle)})
     offline.run("deploy", "closed")
     return offline
 
@@ -98,6 +114,7 @@ def test_everything_is_deployed_without_outbound_traffic(inside: Lab, network: C
     }
     assert "web-" in pages["web"]
     assert "It works!" in pages["box"]
+    assert inside.component("closed", "site")["ready_replicas"] == 1
     assert inside.plan("closed") == []
     assert network.attempts() == []
 
@@ -108,15 +125,17 @@ def test_images_are_pinned_against_garbage_collection(inside: Lab, hosts: list[E
     assert ["docker.io/library/redis:8.2"] in [image["repoTags"] for image in images]
 
 
-def test_a_document_that_needs_more_is_refused(inside: Lab, bundle: Path, hosts: list[Entry]) -> None:
-    larger = declaration(hosts) | {"bundle": str(bundle)}
+def test_a_document_that_needs_more_is_refused(inside: Lab, bundle: Path, hosts: list[Entry], chart: Component) -> None:
+    larger = declaration(hosts, chart) | {"bundle": str(bundle)}
     larger["components"][1]["applications"][0]["image"] = "postgres:17"
     apply(inside, larger)
     assert "the bundle lacks the image docker.io/library/postgres:17" in inside.run("deploy", "closed", code=4)
 
 
-def test_an_image_that_is_no_longer_needed_is_unpinned(inside: Lab, bundle: Path, hosts: list[Entry]) -> None:
-    smaller = declaration(hosts) | {"bundle": str(bundle)}
+def test_an_image_that_is_no_longer_needed_is_unpinned(
+    inside: Lab, bundle: Path, hosts: list[Entry], chart: Component
+) -> None:
+    smaller = declaration(hosts, chart) | {"bundle": str(bundle)}
     smaller["components"][0]["addons"] = {"metrics": False}
     apply(inside, smaller)
     inside.run("deploy", "closed")
