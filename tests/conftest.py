@@ -5,6 +5,7 @@ from __future__ import annotations
 import gc
 import os
 import random
+import signal
 
 import pytest
 from hypothesis import HealthCheck, settings
@@ -25,6 +26,9 @@ def pytest_configure() -> None:
     gc.set_threshold(50_000, 20, 100)
     # No test, and no program that it starts, may connect to a cluster of the person who runs it.
     os.environ["KUBECONFIG"] = os.devnull
+    # A shell starts a background job with these ignored, which its programs would inherit; a user's do not.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
+    signal.signal(signal.SIGQUIT, signal.SIG_DFL)
 
 
 def pytest_collection_finish() -> None:

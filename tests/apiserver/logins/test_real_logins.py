@@ -152,7 +152,9 @@ class Screen:
         os.write(self.terminal, keys.encode())
 
     def status(self) -> int:
+        end = time.monotonic() + _PATIENCE
         while self.process.poll() is None:
+            assert time.monotonic() < end, without_escapes(self.unread)[-3000:]
             self._read()
         return self.process.wait()
 

@@ -20,9 +20,7 @@ from tests.unit.model.samples import HOST_KEY
 PASSPHRASE = "open sesame"
 
 _QUESTION = """
-import pty, signal, sys
-# A shell starts what runs in the background with Ctrl-C ignored, and children inherit that.
-signal.signal(signal.SIGINT, signal.SIG_DFL)
+import pty, sys
 child = "import asyncio; from core.cli.prompts import ask, ask_hidden; print([asyncio.run(ask_hidden('Word: '))])"
 sys.exit(pty.spawn([sys.executable, "-c", child]))
 """
