@@ -86,6 +86,8 @@ def _print(results: Mapping[str, Sequence[Mapping[str, float]]], count: int) -> 
     starts = {name: median(run["start"] for run in runs) for name, runs in results.items()}
     if "k9s" in starts:
         print(f"the start takes {starts['gondolier'] / starts['k9s']:.2f} of k9s' time; the target is at most 0.8")
+    if "sofka" in starts:
+        print(f"the start takes {(starts['gondolier'] - starts['sofka']) * 1000:.0f} ms longer than sofka's")
     print(f"{calibrate()}; a screen capture takes {median(_capture_time() for _ in range(20)) * 1000:.1f} ms")
 
 
@@ -119,11 +121,9 @@ def _measure(command: Sequence[str], place: Path, count: int) -> Mapping[str, fl
         }
         time.sleep(_RESTING)
         figures["filter"] = terminal.press(
-            [f"/{name}", "Enter"], lambda screen: name in screen and "web-00001" not in screen
+            [f"/{name}", "Enter"], lambda screen: name in screen and _FIRST not in screen
         )
-        figures["clear"] = terminal.press(
-            ["Escape"], lambda screen: "web-00001" in screen or bool(all_there.search(screen))
-        )
+        figures["clear"] = terminal.press(["Escape"], lambda screen: len(set(re.findall(r"web-\d{5}", screen))) > 5)
         figures["deployments"] = terminal.press([":deployments", "Enter"], lambda screen: "idle-deployment" in screen)
         figures["memory"] = _resident(int(terminal.run("display", "-p", "#{pane_pid}")))
     return figures
