@@ -124,6 +124,8 @@ def _measure(command: Sequence[str], place: Path, count: int) -> Mapping[str, fl
             [f"/{name}", "Enter"], lambda screen: name in screen and _FIRST not in screen
         )
         figures["clear"] = terminal.press(["Escape"], lambda screen: len(set(re.findall(r"web-\d{5}", screen))) > 5)
+        # Otherwise Escape and the next key may arrive together, as that key with Alt.
+        time.sleep(0.5)
         figures["deployments"] = terminal.press([":deployments", "Enter"], lambda screen: "idle-deployment" in screen)
         figures["memory"] = _resident(int(terminal.run("display", "-p", "#{pane_pid}")))
     return figures
