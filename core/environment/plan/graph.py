@@ -52,7 +52,7 @@ from core.environment.machine_ownership import (
 from core.environment.plan.addons import with_addons
 from core.environment.plan.docker_images import after_docker_images, with_docker_images
 from core.environment.plan.existing_cluster import existing_cluster_steps
-from core.environment.plan.missing_programs import refuse_missing_programs
+from core.environment.plan.missing_programs import fetch_installed_programs, refuse_missing_programs
 from core.environment.plan.published import published_steps
 from core.environment.plan.releases import manifest_and_release_steps, with_release_order
 from core.environment.plan.removal import removed_component_steps
@@ -295,6 +295,7 @@ async def preflight(context: EnvironmentContext) -> None:
         sentences = "; ".join(f"{obstacle.what} ({obstacle.fix})" for obstacle in obstacles)
         raise Refusal(sentences, where=context.cloud.kind)
     await refuse_missing_programs(context, missing if creates else ())
+    await fetch_installed_programs(context)
 
 
 async def observed_members(cluster: ClusterContext, assumed_gone: Collection[str] = ()) -> Sequence[Member] | None:

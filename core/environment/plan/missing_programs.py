@@ -1,7 +1,8 @@
-"""Refuses a run whose programs cannot be had, before a machine is made or changed for them."""
+"""Programs that the cache lacks: a run is refused if new ones cannot be had, and installed ones are downloaded."""
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Sequence
 
 from core.cluster.context import ClusterContext
@@ -9,6 +10,7 @@ from core.cluster.daemons.downloads import needed_artifacts
 from core.cluster.spec.versions import recorded_versions
 from core.environment.context import EnvironmentContext
 from core.providers.base import KnowsArchitectures, MachineSpec
+from core.support.errors import Trouble
 
 _USUAL = "x86_64"
 """The architecture that is assumed if neither the provider nor a machine tells."""
@@ -29,9 +31,32 @@ async def refuse_missing_programs(context: EnvironmentContext, new: Sequence[Mac
     await context.artifacts.require(wanted)
 
 
+async def fetch_installed_programs(context: EnvironmentContext) -> None:
+    """Fill a new cache with what the clusters run: a probe takes a program that it cannot compare for an outdated one.
+
+    If a download fails, the step that needs it tries again, and reports why.
+    """
+    artifacts = context.artifacts
+    for cluster in filter(_keeps_its_versions, context.clusters.values()):
+        needed = needed_artifacts(cluster.blueprint, artifacts.table)
+        downloads = (artifacts.fetch(*artifact, arch) for arch in _present(context, cluster) for artifact in needed)
+        for outcome in await asyncio.gather(*downloads, return_exceptions=True):
+            if isinstance(outcome, BaseException) and not isinstance(outcome, Trouble):
+                raise outcome
+
+
+def _keeps_its_versions(cluster: ClusterContext) -> bool:
+    values = cluster.store.values.all(cluster.environment, cluster.name)
+    return bool(recorded_versions(values)) and not _gets_other_versions(cluster)
+
+
+def _present(context: EnvironmentContext, cluster: ClusterContext) -> set[str]:
+    return {context.facts[node.name].arch for node in cluster.blueprint.layout.nodes if node.name in context.facts}
+
+
 async def _architectures(context: EnvironmentContext, cluster: ClusterContext, new: Sequence[MachineSpec]) -> set[str]:
     """Those of the cluster's machines that get programs which they do not have."""
-    present = {context.facts[node.name].arch for node in cluster.blueprint.layout.nodes if node.name in context.facts}
+    present = _present(context, cluster)
     changing = present if _gets_other_versions(cluster) else set()
     if not new:
         return changing
