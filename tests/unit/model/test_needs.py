@@ -1,0 +1,83 @@
+"""Every field of a document that takes text is known to name something of the deploying computer, or known not to."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Annotated, Literal, get_args, get_origin
+
+from pydantic import BaseModel
+
+from core.model.needs import FIELDS
+from core.model.schema.declaration import Declaration
+
+_GROUP = "labels taints flavor image availability_zone without"
+HARMLESS = {
+    "Declaration": "environment attachments",
+    "Nspawn": "subnet bridge memory",
+    "InventoryMachine": "name user host_key jump node_address",
+    "OpenStack": "region project network subnet router nameservers external_network access public_access user flavor "
+    "image key_pair availability_zone spread_zones volume_type load_balancer_provider",
+    "Bastion": "user host_key",
+    "Kubeconfig": "namespace",
+    "KubernetesCluster": "name version node_pattern gateway_pattern dns_domain nameservers http_proxy no_proxy "
+    "pod_cidr service_cidr",
+    "Workers": _GROUP,
+    "Pool": f"{_GROUP} name pattern",
+    "Gateways": f"{_GROUP} address",
+    "GatewayPort": "protocol",
+    "ControlPlane": f"{_GROUP} pattern",
+    "Registry": "host mirror",
+    "MirrorLogin": "username",
+    "Credentials": "server username",
+    "Api": "names admission",
+    "Oidc": "issuer client_id username_claim username_prefix groups_claim groups_prefix",
+    "Daemons": "api_server controller_manager scheduler kubelet kube_proxy feature_gates",
+    "Instance": "flavor image key_pair availability_zone",
+    "KubernetesPod": "name cluster labels",
+    "Application": "name image catalogue parameters command env volumes files",
+    "SharedValue": "application component variable",
+    "ConnectionValue": "application component protocol scheme",
+    "ApplicationPort": "scope protocol host",
+    "HostPathVolume": "path",
+    "ClaimVolume": "claim size storage_class",
+    "Amounts": "cpu memory",
+    "HttpProbe": "path",
+    "CommandProbe": "command",
+    "DockerStandaloneHost": "name hostname http_proxy no_proxy container_cidr bridge_cidr",
+    "KubernetesManifest": "name cluster files manifests",
+    "HelmRelease": "name cluster version release namespace values_files values",
+}
+"""Only machines and clusters use these, or their content comes with the document, or another field's grant covers them.
+
+Add a field here only if a server never opens it, runs it or connects to it; otherwise to `core.model.needs.FIELDS`.
+"""
+_WITHOUT_TEXT = (int, float, bool, type(None), ...)
+
+
+def leaves(annotation: object) -> Iterator[object]:
+    arguments = get_args(annotation)
+    if get_origin(annotation) is not Literal:
+        inner = arguments[:1] if get_origin(annotation) is Annotated else arguments
+        yield from (leaf for part in inner for leaf in leaves(part)) if arguments else [annotation]
+
+
+def fields_with_text(model: type[BaseModel]) -> Iterator[tuple[type[BaseModel], str]]:
+    for name, field in model.model_fields.items():
+        for leaf in leaves(field.annotation):
+            if isinstance(leaf, type) and issubclass(leaf, BaseModel):
+                yield from fields_with_text(leaf)
+            elif leaf not in _WITHOUT_TEXT:
+                yield model, name
+
+
+def test_every_field_with_text_is_classified() -> None:
+    others = {
+        (model.__name__, name)
+        for model, name in fields_with_text(Declaration)
+        if not any((base, name) in FIELDS for base in model.__mro__)
+    }
+    assert others == {(model, name) for model, names in HARMLESS.items() for name in names.split()}
+
+
+def test_every_need_is_of_a_field() -> None:
+    assert [(model, name) for model, name in FIELDS if name not in model.model_fields] == []
