@@ -49,6 +49,7 @@ from core.store.machines import MachineRecord
 from core.store.replacements import pending_replacements as unwanted_machines
 from core.store.settings import read_settings
 from core.store.store import Store
+from core.store.surroundings import surroundings
 from core.support.deadlines import SLOW_ANSWER, Deadline
 from core.support.errors import Trouble
 from core.support.programs import Completed
@@ -74,6 +75,7 @@ class EnvironmentContext:
     def __init__(
         self, store: Store, environment: Environment, *, removing: bool = False, taken: Iterable[str] = ()
     ) -> None:
+        surroundings().admit(environment)
         self.store = store
         self.declared = environment
         self.record_at_opening = store.environments.get(environment.name)

@@ -6,11 +6,11 @@ import fcntl
 import os
 import sqlite3
 import threading
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import closing, contextmanager
 from pathlib import Path
 
-from core.store.migrations import migrate
+from core.store.migrations import MIGRATIONS, migrate
 from core.support.errors import Transient, Trouble
 
 BUSY_SECONDS = 15.0
@@ -25,11 +25,11 @@ _SETTINGS = ("PRAGMA journal_mode = WAL", "PRAGMA synchronous = FULL", "PRAGMA f
 class Database:
     """The connection and its transactions; all writes of a `transaction` are on disk when it ends."""
 
-    def __init__(self, path: Path) -> None:
+    def __init__(self, path: Path, migrations: Sequence[str] = MIGRATIONS) -> None:
         self.path = path
         self._guard = threading.RLock()
         with translate_errors(path):
-            self._connection = _open(path)
+            self._connection = _open(path, migrations)
 
     @contextmanager
     def transaction(self) -> Iterator[sqlite3.Connection]:
@@ -93,7 +93,7 @@ def translate_errors(path: Path) -> Iterator[None]:
         raise Trouble(f"the database cannot be used: {error}", where=str(path), fix=advice) from error
 
 
-def _open(path: Path) -> sqlite3.Connection:
+def _open(path: Path, migrations: Sequence[str]) -> sqlite3.Connection:
     _create_private(path)
     # SQLite does not serialise switching to WAL and migrations, so processes open the database one after another.
     with _exclusive_open(path.with_suffix(".opening")):
@@ -102,7 +102,7 @@ def _open(path: Path) -> sqlite3.Connection:
             connection.row_factory = sqlite3.Row
             for setting in _SETTINGS:
                 connection.execute(setting)
-            migrate(connection, str(path))
+            migrate(connection, str(path), migrations)
         except BaseException:
             connection.close()
             raise

@@ -101,7 +101,7 @@ class Deployments:
         )
 
     def _delete_used(self, draft: Draft | None) -> None:
-        if draft is not None:
+        if draft is not None and draft.id:
             self._drafts.require(draft.id)
             self._drafts.discard(draft.id)
 

@@ -22,7 +22,10 @@ INSERT INTO drafts (environment, document, base, author, updated) VALUES (?, ?, 
 
 @dataclass(frozen=True, slots=True)
 class Draft:
-    """A document by `author`; `base` is the version of the environment that it is based on."""
+    """A document by `author`; `base` is the version of the environment that it is based on.
+
+    `id` is 0 for a document that is deployed like a draft, but is not in the table.
+    """
 
     id: int
     environment: str

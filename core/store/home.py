@@ -17,6 +17,7 @@ from core.support.errors import Refusal, Trouble
 
 DATABASE = "gondolier.db"
 IDENTITY = "identity"
+LOGIN = "login.json"
 
 _MAX_SOCKET_PATH = 103  # bytes that macOS allows for a socket's path, without the final NUL; Linux allows 107
 

@@ -84,6 +84,10 @@ class Operations:
         with self._database.transaction() as connection:
             connection.execute(_INTERRUPT, (error, id))
 
+    def environments(self) -> list[str]:
+        """The environments and contexts that have entries."""
+        return [row[0] for row in self._database.rows("SELECT DISTINCT environment FROM operations")]
+
     def find(
         self, *, text: str = "", since: float | None = None, limit: int = 1000, **exact: str
     ) -> list[OperationRecord]:

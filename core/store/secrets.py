@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import os
-
 from core.model.parsing.encoding import EncodingError, decode_text
 from core.model.schema.secret import SecretReference
-from core.store.home import expand_path
+from core.store.surroundings import read_named_file, surroundings
 from core.support.errors import Refusal
 
 
@@ -31,8 +29,7 @@ def read_secret(reference: SecretReference) -> str:
 
 
 def _variable(name: str) -> bytes:
-    # Read the original bytes, because Python's decoded value depends on the locale.
-    value = os.environb.get(name.encode())
+    value = surroundings().variable(name)
     if not value:
         raise Refusal(f"the variable {name}, which should contain a secret, is not set", fix="set it and try again")
     return value
@@ -40,7 +37,7 @@ def _variable(name: str) -> bytes:
 
 def _content(file: str) -> bytes:
     try:
-        return expand_path(file).read_bytes()
+        return read_named_file(file)
     except OSError as error:
         fix = "create the file, or correct its path in the document"
         raise Refusal(f"the secret in {file} cannot be read: {error.strerror}", fix=fix) from error

@@ -36,8 +36,8 @@ DEBUG_IMAGE = "busybox:1.37"
 """The default image of debug containers: a shell and the usual tools in 2 MB, for every architecture."""
 
 _CONSOLE = {"theme", "keymap", "keys", "groups", "aliases", "commands", "workspaces", "views"}
-_KEYS = {"mirrors", "pins", "host_paths", "read_only", "guardrails", "debug_image", *_CONSOLE}
-"""The allowed settings; the console reads its own."""
+_KEYS = {"mirrors", "pins", "host_paths", "read_only", "guardrails", "debug_image", "server", *_CONSOLE}
+"""The allowed settings; the console and the server read their own."""
 
 
 @dataclass(frozen=True, slots=True)

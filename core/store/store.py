@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
@@ -56,6 +57,12 @@ class Store:
         self.values = Values(database, self.environments)
         self.operations = Operations(database, clock)
         self.locks = Locks(database, self.environments, clock)
+
+    def for_caller(self, caller: str) -> Store:
+        """The same connection for another caller; only the original is closed."""
+        shared = copy.copy(self)
+        shared.caller = caller
+        return shared
 
     @contextmanager
     def transaction(self) -> Iterator[None]:

@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives.serialization import Encoding
 
 from core.model.parsing.encoding import EncodingError, decode_text
 from core.model.schema.registry import Registry
-from core.store.home import expand_path
+from core.store.surroundings import read_named_file
 from core.support.errors import Refusal
 
 _BLOCK = re.compile(r"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", re.DOTALL)
@@ -31,7 +31,7 @@ def read_authorities(file: str, owner: str = "the registry") -> bytes:
         Refusal: the file has no certificate, one is damaged, or all have expired.
     """
     try:
-        data = expand_path(file).read_bytes()
+        data = read_named_file(file)
     except OSError as error:
         fix = "put the file there, or correct the path in the document"
         raise Refusal(f"cannot read {owner}'s CA file: {error.strerror}", where=file, fix=fix) from error

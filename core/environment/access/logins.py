@@ -12,6 +12,7 @@ from core.model.schema.secret import SecretReference
 from core.model.schema.ssh_login import Login
 from core.store.home import expand_path
 from core.store.secrets import read_secret
+from core.store.surroundings import surroundings
 from core.support.errors import Refusal
 
 Ask = Callable[[str], Awaitable[str]]
@@ -32,6 +33,7 @@ def with_login(access: Access, declared: Login) -> Access:
     return replace(
         access,
         login_key=expand_path(declared.key_file) if declared.key_file else None,
+        sent_key=surroundings().sent_file(declared.key_file) if declared.key_file else None,
         passphrase=_read(declared.passphrase) or _typed.get(declared.key_file or "") or None,
         agent=declared.agent,
         ssh_config=declared.address if declared.ssh_config else None,

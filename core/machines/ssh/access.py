@@ -27,3 +27,5 @@ class Access:
     passphrase: str | None = field(default=None, repr=False)
     agent: bool = False
     ssh_config: str | None = None
+    sent_key: bytes | None = field(default=None, repr=False)
+    """The content of `login_key`, if that file is on another computer."""

@@ -36,7 +36,7 @@ from core.support.errors import Trouble, Unreachable
 from core.support.programs import Completed
 
 if TYPE_CHECKING:
-    from asyncssh import SSHClientConnection, SSHReader, SSHWriter
+    from asyncssh import SSHClientConnection, SSHClientProcess, SSHReader, SSHWriter
 
     from core.machines.observed import GatheredFacts
     from core.machines.ssh.connections import Connections
@@ -164,6 +164,17 @@ class Connection:
             async with contextlib.aclosing(chunks):
                 async for chunk in chunks:
                     yield chunk
+
+    @asynccontextmanager
+    async def terminal(self, kind: str, columns: int, rows: int) -> AsyncGenerator[SSHClientProcess[bytes], None]:
+        """The login shell of the user on a terminal of this kind. Raises `Unreachable` if the connection is lost."""
+        async with self._channels, self._translate_errors("a shell"):
+            link = await self._session()
+            process = await link.create_process(term_type=kind, term_size=(columns, rows), encoding=None)
+            try:
+                yield process
+            finally:
+                process.close()
 
     async def put(self, *files: File, timeout: float = 60) -> None:
         """Write files atomically in one round trip (temporary file, checksum, fsync, rename).

@@ -15,11 +15,11 @@ from typing import TypeAlias
 from core.machines.ssh.access import Access
 from core.machines.ssh.library import asyncssh
 from core.model.parsing.encoding import EncodingError, decode_text
+from core.store.surroundings import AGENT_SOCKET, surroundings
 from core.support.errors import Refusal
 
 LoginKey: TypeAlias = "asyncssh.SSHKeyPair | asyncssh.SSHKey | tuple[asyncssh.SSHKey, asyncssh.SSHCertificate]"
 
-_SOCKET = "SSH_AUTH_SOCK"
 _PUTTY = b"PuTTY-User-Key-File-"
 _UNREADABLE = (ValueError, re.error)
 """Errors that asyncssh raises for a file that is not a valid key; `re.error` because it uses a damaged file's text as
@@ -42,7 +42,7 @@ async def login_keys(access: Access) -> AsyncGenerator[Sequence[LoginKey]]:
         PassphraseNeeded: the key's passphrase is missing.
         Refusal: no key can be used.
     """
-    async with asyncssh.SSHAgentClient(os.environ.get(_SOCKET, "")) as agent:
+    async with asyncssh.SSHAgentClient(surroundings().agent_socket()) as agent:
         file_keys = [] if access.login_key is None else [await _file_key(access, access.login_key, agent)]
         yield [*file_keys, *(await _agent_keys(access, agent) if access.agent else ())]
 
@@ -72,15 +72,15 @@ async def _agent_keys(access: Access, agent: asyncssh.SSHAgentClient) -> Sequenc
     try:
         keys = await agent.get_keys()
     except ValueError as error:
-        socket_path = os.environ.get(_SOCKET)
+        socket_path = surroundings().agent_socket()
         what = (
             f"no SSH agent responds at {socket_path}: {error}"
             if socket_path
-            else f"no SSH agent: ${_SOCKET} is not set"
+            else f"no SSH agent: ${AGENT_SOCKET} is not set"
         )
         fix = 'start one with `eval "$(ssh-agent)"` and add your key with `ssh-add FILE`'
         if "SUDO_USER" in os.environ and not socket_path:
-            fix = f"sudo removed the variable; keep it with `sudo --preserve-env={_SOCKET} gondolier …`"
+            fix = f"sudo removed the variable; keep it with `sudo --preserve-env={AGENT_SOCKET} gondolier …`"
         raise Refusal(what, where=access.name, fix=fix) from None
     if not keys:
         raise Refusal("the SSH agent has no keys", where=access.name, fix="add yours with `ssh-add FILE`")
@@ -97,7 +97,7 @@ async def _find_in_agent(agent: asyncssh.SSHAgentClient, public: asyncssh.SSHKey
 
 def _read_key_file(access: Access, path: Path) -> bytes:
     try:
-        content = path.read_bytes()
+        content = path.read_bytes() if access.sent_key is None else access.sent_key
     except OSError as error:
         what = f"the login key {path} cannot be read: {error.strerror}"
         permission_fix = f"change its owner with `chown` and run `chmod 600 {path}`, or use another key"

@@ -34,7 +34,7 @@ _FORMS = (
     # JSON Web Tokens, and the tokens of AWS, GitHub, GitLab and Slack.
     re.compile(
         r"(?<![\w-])(eyJ[\w-]{8,}+\.[\w-]{8,}(?:\.[\w-]*)?|(?:AKIA|ASIA)[A-Z0-9]{16}|gh[opsur]_\w{20,}"
-        r"|github_pat_\w{20,}|glpat-[\w-]{20,}|xox[abp]-[\w-]{10,})"
+        r"|github_pat_\w{20,}|(?:glpat-|gdl_)[\w-]{20,}|xox[abp]-[\w-]{10,})"
     ),
     re.compile(r"hooks\.slack\.com/services/([\w/]+)"),
 )

@@ -1,0 +1,88 @@
+"""What a document can reach on the computer that deploys it: files, variables and the SSH agent.
+
+For a user's own commands, that is all that the user can reach. A server replaces it for each environment.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from typing import TYPE_CHECKING, NoReturn
+
+from core.store.home import expand_path
+from core.support.errors import Refusal
+
+if TYPE_CHECKING:
+    from core.model.schema.declaration import Declaration
+
+AGENT_SOCKET = "SSH_AUTH_SOCK"
+
+
+class Surroundings:
+    """Those of the user who runs this process."""
+
+    def admit(self, document: Declaration) -> None:
+        """Raises `Refusal` if the document names anything that it may not reach."""
+
+    def sent_file(self, path: str) -> bytes | None:
+        """The content that stands in for a file, None to read the file itself. Raises `Refusal` if it may not."""
+        return None
+
+    def variable(self, name: str) -> bytes | None:
+        # The original bytes, because Python's decoded value depends on the locale.
+        return os.environb.get(name.encode())
+
+    def agent_socket(self) -> str:
+        return os.environ.get(AGENT_SOCKET, "")
+
+
+class Closed(Surroundings):
+    """Those of a server outside of an environment: a call that forgets to name one reaches nothing."""
+
+    def admit(self, document: Declaration) -> None:
+        self._refuse(document.name)
+
+    def sent_file(self, path: str) -> bytes | None:
+        self._refuse(path)
+
+    def variable(self, name: str) -> bytes | None:
+        self._refuse(name)
+
+    def agent_socket(self) -> str:
+        return ""
+
+    def _refuse(self, subject: str) -> NoReturn:
+        raise Refusal("it cannot be used outside of its environment", where=subject)
+
+
+_chosen: ContextVar[Surroundings | None] = ContextVar("surroundings", default=None)
+_defaults = [Surroundings()]
+"""The last one applies where none is chosen; a context variable would not reach new threads."""
+
+
+def surroundings() -> Surroundings:
+    """Those of the current task."""
+    return _chosen.get() or _defaults[-1]
+
+
+def choose_surroundings(chosen: Surroundings | None) -> None:
+    """Use these in the current task from now on, and in the tasks and calls that it starts; None for the default."""
+    _chosen.set(chosen)
+
+
+@contextmanager
+def default_surroundings(default: Surroundings) -> Iterator[None]:
+    """Use these in the whole process, wherever none are chosen."""
+    _defaults.append(default)
+    try:
+        yield
+    finally:
+        _defaults.remove(default)
+
+
+def read_named_file(path: str) -> bytes:
+    """The content of a file that a document names. Raises `OSError`, or `Refusal` if it may not be read."""
+    sent = surroundings().sent_file(path)
+    return expand_path(path).read_bytes() if sent is None else sent
