@@ -15,6 +15,11 @@ def _require_idle(selection: Selection) -> str | None:
     return None
 
 
+def _require_turn(selection: Selection) -> str | None:
+    """A server puts the action into the environment's queue."""
+    return None if selection.environment.server else _require_idle(selection)
+
+
 def _require_unprotected(selection: Selection) -> str | None:
     if selection.environment.protected:
         return f"environment {selection.environment.environment} is protected: first deploy it with `protected: false`"
@@ -24,7 +29,7 @@ def _require_unprotected(selection: Selection) -> str | None:
 def _require_deployed(selection: Selection) -> str | None:
     if not selection.environment.deployed:
         return f"environment {selection.environment.environment} has not been deployed yet: deploy it first"
-    return _require_idle(selection)
+    return _require_turn(selection)
 
 
 def _require_more_workers(selection: Selection) -> str | None:
@@ -117,7 +122,7 @@ UPDATE_SYSTEM, REBOOT = UPKEEP = "update-system", "reboot"
 """The actions on the operating system of machines."""
 
 DECLARED: tuple[Action, ...] = (
-    Action("deploy", "Deploy", _ENVIRONMENT, "changes", _require_idle, "D"),
+    Action("deploy", "Deploy", _ENVIRONMENT, "changes", _require_turn, "D"),
     Action("plan", "Plan", _ENVIRONMENT, "none", always, "P"),
     Action("destroy", "Destroy", _ENVIRONMENT, "destroys", _require_unprotected, "delete"),
     Action("abandon", "Abandon", _ENVIRONMENT, "destroys", _require_unprotected),

@@ -44,6 +44,7 @@ if TYPE_CHECKING:
     from core.api.live.incidents import IncidentsApi
     from core.api.live.releases import ReleasesApi
     from core.api.live.search import SearchApi
+    from core.api.team.interface import TeamApi
 
 
 class ConsoleApi(Protocol):
@@ -151,3 +152,8 @@ class BackendApi(ConsoleApi, Protocol):
 
     @property
     def versions(self) -> VersionsApi: ...
+
+    @property
+    def team(self) -> TeamApi:
+        """Raises `Refusal` unless the home is logged in to a server."""
+        ...

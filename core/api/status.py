@@ -9,8 +9,8 @@ from core.model.schema.role import Role
 
 Truth = Literal["True", "False", "Unknown"]
 
-REBOOT_REQUIRED = "RebootRequired"
-"""A condition that is a notice: it is there only while it is true, and does not count towards `Ready`."""
+REBOOT_REQUIRED, EMERGENCY_ACCESS = NOTICES = "RebootRequired", "EmergencyAccess"
+"""Conditions that are there only while they are true, and do not count towards `Ready`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -127,6 +127,7 @@ class EnvironmentStatus:
     `deployed` is True once it was deployed, `draft` if the draft differs from the deployed document. `taken` is the
     time of this status, in seconds since the epoch; `trouble` is a message if a part of it could not be read;
     `paused` is true while its run is paused, `protected` while it refuses losses, `destroy` and `abandon`.
+    `server` is the URL of the server that holds it, empty for one of this home.
     """
 
     environment: str
@@ -140,6 +141,7 @@ class EnvironmentStatus:
     trouble: str = ""
     paused: bool = False
     protected: bool = False
+    server: str = ""
 
 
 @dataclass(frozen=True, slots=True)

@@ -20,10 +20,11 @@ from core.operations.connections import ClusterConnections, Connections
 from core.operations.contexts import ContextConnections, UserContexts
 from core.operations.tables import LiveTables
 from core.store.store import Store
-from core.support.errors import Trouble
+from core.support.errors import Refusal, Trouble
 
 if TYPE_CHECKING:
     from core.api.home.prompts import Prompts
+    from core.api.team.interface import TeamApi
     from core.backend.access.clusters import Clusters
     from core.backend.access.environment_access import EnvironmentAccess
     from core.backend.access.kubeconfigs import Kubeconfigs
@@ -272,6 +273,10 @@ class Backend:
         from core.backend.maintenance.versions import Versions
 
         return self._hosted(Versions(self.records))
+
+    @property
+    def team(self) -> TeamApi:
+        raise Refusal("this needs a server, and the home is not logged in to one", fix="`gondolier login URL`")
 
     @cached_property
     def _access(self) -> EnvironmentAccess:

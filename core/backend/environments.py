@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import builtins
-from collections.abc import AsyncGenerator, AsyncIterator, Callable
+from collections.abc import AsyncGenerator, AsyncIterator, Callable, Sequence
 from contextlib import aclosing
 from dataclasses import asdict, replace
 from functools import cached_property, partial
@@ -67,6 +67,10 @@ class Environments:
                     yield status
                     if self._records.current_document(self._records.record(environment)) != document:
                         break
+
+    def troubles(self) -> Sequence[str]:
+        """A home lists all of its environments, or raises."""
+        return ()
 
     def refresh(self) -> None:
         # A copy, because this is called from the front end's thread.

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Collection, Iterator, Sequence
+from collections.abc import AsyncIterator, Callable, Collection, Iterator, Sequence
 from contextlib import asynccontextmanager, contextmanager
 from dataclasses import replace
+from functools import partial
 
 from core.actions import Action, Selection, action, guardrails
 from core.api.home.prompts import Prompts
@@ -29,9 +30,13 @@ from core.support.spelling import name_advice
 
 
 class Records:
-    """What all parts of the backend share: the store, the journal, the prompts, and lookups."""
+    """What all parts of the backend share: the store, the journal, the prompts, and lookups.
+
+    `draft_to_deploy` chooses the draft of plans and deployments.
+    """
 
     def __init__(self, store: Store, prompts: Prompts | None = None) -> None:
+        self.draft_to_deploy: Callable[[str], Draft | None] = partial(draft_of, store)
         self.store = store
         self.journal = Journal(store)
         self.prompts = prompts
@@ -52,7 +57,7 @@ class Records:
             Refusal: there is neither.
         """
         record = self.record(environment)
-        draft = draft_of(self.store, environment)
+        draft = self.draft_to_deploy(environment)
         text = draft.document if draft else record.document
         if text is None:
             raise Refusal("there is no document to deploy", where=environment, fix="`gondolier apply FILE` first")
@@ -91,8 +96,8 @@ class Records:
             raise NotFound(f"there is no application {application} in {component}", fix=fix)
         return host, application
 
-    def check_action(self, environment: str, place: str, name: str) -> None:
-        """Raises `Refusal` where an action is not possible there, with the reason."""
+    def check_action(self, environment: str, place: str, name: str, *, queued: bool = False) -> None:
+        """Raises `Refusal` where an action is not possible there; a `queued` one may wait for the live run."""
         declared = self.deployed(environment)
         status = declared_status(self.record(environment), declared)
         component, _, part = place.partition("/")
@@ -108,7 +113,9 @@ class Records:
         elif requested.subjects == {"machine"}:
             fix = f"`gondolier action {environment}/{component}/NAME {name}`"
             raise Refusal(f"{name} is an action of a single machine", where=place, fix=fix)
-        if reason := requested.guard(Selection(status, selected, part=part)):
+        if reason := requested.guard(
+            Selection(replace(status, status="ready") if queued else status, selected, part=part)
+        ):
             raise Refusal(reason, where=component)
 
     def _require_part(self, declared: Environment, place: str, requested: Action) -> None:

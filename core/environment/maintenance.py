@@ -9,7 +9,7 @@ from pathlib import Path
 
 from core.api.home.maintenance import Retention
 from core.api.home.printer import Printer
-from core.api.status import REBOOT_REQUIRED, ComponentStatus, ConditionStatus, EnvironmentStatus
+from core.api.status import NOTICES, ComponentStatus, ConditionStatus, EnvironmentStatus
 from core.cluster.context import ClusterContext
 from core.cluster.etcd.maintenance import defragment_etcd
 from core.cluster.etcd.restore_request import pending_restore
@@ -128,9 +128,7 @@ def health_result(status: EnvironmentStatus) -> JobResult:
     if status.trouble or broken:
         return JobResult("", "; ".join(filter(None, [status.trouble, *broken])), succeeded=False)
     notices = [
-        f"{name}: {condition.type}: {condition.message}"
-        for name, condition in conditions
-        if condition.type == REBOOT_REQUIRED
+        f"{name}: {condition.type}: {condition.message}" for name, condition in conditions if condition.type in NOTICES
     ]
     return JobResult("", "; ".join([f"conditions: all {len(conditions) - len(notices)} hold", *notices]))
 

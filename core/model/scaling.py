@@ -38,6 +38,19 @@ def with_gateway_count(environment: Environment, cluster: str, count: int) -> En
     return _resize(environment, _cluster(environment, cluster), "gateway", count=count)
 
 
+def with_group_like(
+    environment: Environment, other: Environment, cluster: str, role: Role, pool: str = ""
+) -> Environment:
+    """Return the environment with the same machines in a group as another one has.
+
+    Raises:
+        ScalingLimit: the group's limits do not allow that many.
+        KeyError: there is no such cluster or pool.
+    """
+    group = _cluster(other, cluster).sized_group(role, pool)
+    return _resize(environment, _cluster(environment, cluster), role, pool, count=group.count, without=group.without)
+
+
 def without_machine(environment: Environment, cluster: str, name: str) -> Environment:
     """Return the environment without the named machine; the other machines of its group keep their names.
 

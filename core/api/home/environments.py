@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import builtins
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Sequence
 from typing import Protocol
 
 from core.api.status import EndpointStatus, EnvironmentStatus
@@ -34,6 +34,10 @@ class EnvironmentsApi(Protocol):
 
     def changes(self, environment: str) -> AsyncIterator[EnvironmentStatus]:
         """A new status after each change, for as long as the caller iterates."""
+        ...
+
+    def troubles(self) -> Sequence[str]:
+        """Why the last list may be outdated or incomplete, a message each."""
         ...
 
     def refresh(self) -> None:

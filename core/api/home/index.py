@@ -12,18 +12,24 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class EnvironmentSummary:
-    """The first fields of an `EnvironmentStatus`."""
+    """Some fields of an `EnvironmentStatus`."""
 
     environment: str
     status: str
     provider: str
+    server: str = ""
 
 
 class IndexApi(Protocol):
-    """Answers from local files, on the caller's thread and without an event loop; an unknown environment has nothing.
+    """Answers on the caller's thread and without an event loop; an unknown environment has nothing.
 
     It is no part of the backend, because importing that takes several times as long as these answers.
     """
+
+    @property
+    def troubles(self) -> Sequence[str]:
+        """Why `summaries` was incomplete, a message each."""
+        ...
 
     def summaries(self) -> Sequence[EnvironmentSummary]:
         """Every environment, by name."""

@@ -11,10 +11,11 @@ from core.api.home.runs import PlanStep
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """The steps that would change something, or that could not be probed."""
+    """The steps that would change something, or that could not be probed; a server keeps a plan under its `id`."""
 
     steps: tuple[PlanStep, ...]
     simulated: bool
+    id: int | None = None
 
 
 class PlansApi(Protocol):

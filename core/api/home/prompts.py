@@ -22,3 +22,12 @@ class Prompts:
     """Asks a question with a hidden answer, such as the passphrase of a login key."""
     losses: Callable[[Sequence[Loss]], Awaitable[Collection[str]]]
     """Asks to accept losses; returns the names that were typed."""
+
+
+def known_passphrase(text: str) -> Passphrase:
+    """A passphrase for which nobody is asked."""
+
+    async def passphrase() -> str:
+        return text
+
+    return passphrase

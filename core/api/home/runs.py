@@ -8,10 +8,10 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Protocol
 
 from core.api.status import DeploymentStatus, ReportLine
+from core.engine.step import Loss
 
 if TYPE_CHECKING:
     from core.engine.events import Event
-    from core.engine.step import Loss
 
 SIMULATED = "simulated: this environment has no real machines"
 

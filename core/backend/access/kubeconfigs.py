@@ -11,9 +11,11 @@ import yaml
 from core.backend.records import Records
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.api_server import declared_api_url
+from core.cluster.health.emergency_access import issue_emergency_access
 from core.environment.backups.snapshots import named_cluster
 from core.environment.checks.deployed import requiring_deployment
 from core.environment.context import EnvironmentContext
+from core.kube.client.embedded_kubeconfig import EmbeddedCertificates, embedded_kubeconfig
 from core.kube.client.session import private_kubeconfig
 from core.support.errors import Refusal
 
@@ -25,6 +27,23 @@ class Kubeconfigs:
         self._records = records
 
     async def text(self, environment: str, cluster: str) -> str:
+        async with self._reached(environment, cluster) as (context, address):
+            return context.blueprint.kubeconfig("admin", address, user="gondolier-admin").decode()
+
+    async def emergency(self, environment: str, cluster: str) -> str:
+        """Like `text`, but with a certificate in the caller's name, of which the journal and a condition tell."""
+        command = f"gondolier kubeconfig {environment}/{cluster} --emergency"
+        labels = {"environment": environment, "cluster": cluster, "subject": f"{environment}/{cluster}"}
+        async with self._reached(environment, cluster) as (context, address):
+            with self._records.journal.entry("emergency", **labels, command=command) as entry:
+                pair = issue_emergency_access(context, self._records.store.caller)
+                entry.text = "an emergency kubeconfig was issued; it is valid until the authorities are rotated"
+            certificates = EmbeddedCertificates(context.blueprint.authority("ca"), pair.certificate, pair.key)
+            return yaml.safe_dump(embedded_kubeconfig(cluster, address, "emergency", certificates))
+
+    @asynccontextmanager
+    async def _reached(self, environment: str, cluster: str) -> AsyncIterator[tuple[ClusterContext, str]]:
+        """A cluster, and its API's URL for users who reach the control planes directly."""
         declared = self._records.deployed(environment)
         async with self._records.context(declared) as context:
             context.machines = await context.cloud.machines()
@@ -32,7 +51,7 @@ class Kubeconfigs:
             cluster_context = own_cluster(context, cluster)
             with requiring_deployment(cluster):
                 address = declared_api_url(cluster_context.blueprint.cluster) or await context.api_address(cluster)
-                return cluster_context.blueprint.kubeconfig("admin", address, user="gondolier-admin").decode()
+                yield cluster_context, address
 
     @asynccontextmanager
     async def file(self, environment: str, cluster: str) -> AsyncIterator[Path]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
 from core.catalogue import entries, library
@@ -44,6 +45,19 @@ def only_cluster(declaration: Declaration) -> str:
         message = f"it has {len(names)} clusters" if names else "it has no cluster"
         raise Refusal(message, where=declaration.environment, fix="name a cluster or a Docker host")
     return names[0]
+
+
+def document_with(text: str, declared: Environment, request: AdditionRequest) -> str:
+    """Like `with_entry`, by default in the environment's only cluster."""
+    if request.cluster is None and request.host is None:
+        request = replace(request, cluster=only_cluster(declared))
+    return with_entry(text, declared, request)
+
+
+def describe_addition(environment: str, request: AdditionRequest, saved: str) -> str:
+    """The message about an addition, with the warnings of the one about its saved draft."""
+    added = f"{environment}: {request.name} is in the draft; `gondolier plan {environment}` shows what it changes"
+    return "\n".join([added, *saved.splitlines()[1:]])
 
 
 def with_entry(text: str, environment: Environment, request: AdditionRequest) -> str:

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
-from core.backend.documents.adding import entry_of, only_cluster, with_entry
+from core.backend.documents.adding import describe_addition, document_with, entry_of
 from core.backend.documents.drafts import Documents
 from core.backend.records import Records
 from core.catalogue import entries as known_entries
@@ -35,12 +33,8 @@ class Catalogue:
     async def add(self, environment: str, request: AdditionRequest) -> str:
         """Add an entry of the catalogue to an environment's draft."""
         declared, text, draft = self._records.document_to_deploy(environment)
-        if request.cluster is None and request.host is None:
-            request = replace(request, cluster=only_cluster(declared))
         # An outdated draft stays outdated: deploying it would undo what others have deployed since.
-        base = draft.base if draft else None
-        _, *warnings = (
-            await self._documents.apply(with_entry(text, declared, request), environment, base)
-        ).splitlines()
-        added = f"{environment}: {request.name} is in the draft; `gondolier plan {environment}` shows what it changes"
-        return "\n".join([added, *warnings])
+        saved = await self._documents.apply(
+            document_with(text, declared, request), environment, draft.base if draft else None
+        )
+        return describe_addition(environment, request, saved)

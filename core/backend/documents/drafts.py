@@ -114,7 +114,7 @@ class Documents:
         return ()
 
     async def save(self, text: str, *, base: int | None = None, attachments: Attachments | None = None) -> str:
-        with _refusing_mistakes():
+        with refusing_mistakes():
             checked = check_document(self.store, text, "document", attachments)
         checked.save(self.store, base)
         return checked.environment.name
@@ -155,14 +155,7 @@ class Documents:
         await self.save(_protected(text) if is_protected(self.store, environment) else text)
 
     async def export(self, environment: str, path: Path) -> Path:
-        text = (await self.state(environment)).text
-        target = path.expanduser().absolute()
-        try:
-            with target.open("x", encoding="utf-8") as file:
-                file.write(text)
-        except OSError as error:
-            raise Trouble(f"it cannot be written: {error.strerror}", where=str(target)) from error
-        return target
+        return write_document((await self.state(environment)).text, path)
 
     async def read(self, path: Path) -> str:
         target = path.expanduser().absolute()
@@ -191,6 +184,17 @@ class Documents:
             if count == version:
                 return document
         return None
+
+
+def write_document(text: str, path: Path) -> Path:
+    """Write a new file; returns its absolute path."""
+    target = path.expanduser().absolute()
+    try:
+        with target.open("x", encoding="utf-8") as file:
+            file.write(text)
+    except OSError as error:
+        raise Trouble(f"it cannot be written: {error.strerror}", where=str(target)) from error
+    return target
 
 
 def _renamed(text: str, environment: str, name: str) -> str:
@@ -225,12 +229,12 @@ def _environment_name(text: str) -> str:
     Raises:
         Refusal: it has mistakes.
     """
-    with _refusing_mistakes():
+    with refusing_mistakes():
         return parse(text, "document", extra_check=find_mistakes).name
 
 
 @contextmanager
-def _refusing_mistakes() -> Iterator[None]:
+def refusing_mistakes() -> Iterator[None]:
     try:
         yield
     except DocumentError as error:

@@ -19,19 +19,18 @@ from core.support.errors import Refusal
 
 @asynccontextmanager
 async def action_context(
-    records: Records, environment: str, place: str, name: str
+    records: Records, environment: str, place: str, name: str, times: int = 1
 ) -> AsyncIterator[EnvironmentContext]:
-    """The environment in the state that the action would deploy; nothing is written.
+    """The environment in the state that the action would deploy, a scaling so many `times`; nothing is written.
 
     Raises:
         Refusal: the action is not possible there.
     """
-    deployed = records.deployed(environment)
-    desired = _document_after(deployed, place, name)
+    desired = deployed = records.deployed(environment)
+    for _ in range(times):
+        desired = _document_after(desired, place, name)
     if name == FEWER_WORKERS:
-        async with records.context(deployed) as present:
-            cluster, _, pool = place.partition("/")
-            desired = without_a_worker(deployed, cluster, pool, spare=await nodes_with_data(present, cluster))
+        desired = await _without_workers(records, deployed, place, times)
     async with records.context(desired) as context:
         context.only = stored_choice(records.store, environment)
         if name in UPKEEP:
@@ -39,6 +38,15 @@ async def action_context(
         if name == REPLACE:
             context.replacing = _machine(records, environment, place.partition("/")[2])
         yield context
+
+
+async def _without_workers(records: Records, declared: Environment, place: str, count: int) -> Environment:
+    cluster, _, pool = place.partition("/")
+    async with records.context(declared) as present:
+        spare = await nodes_with_data(present, cluster)
+    for _ in range(count):
+        declared = without_a_worker(declared, cluster, pool, spare=spare)
+    return declared
 
 
 def _document_after(declared: Environment, place: str, name: str) -> Environment:

@@ -56,7 +56,8 @@ class Runs:
         if action in LIVE:
             return ()
         if action:
-            self._records.check_action(environment, component, action)
+            # A client of a server asks this before its action joins the queue.
+            self._records.check_action(environment, component, action, queued=True)
             opening = action_context(self._records, environment, component, action)
         else:
             desired, _, _ = self._records.document_to_deploy(environment)

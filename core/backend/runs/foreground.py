@@ -99,14 +99,21 @@ class ForegroundRuns:
                 return await self._follow(run, printer, entry, consent, simulated=desired.provider.SIMULATED)
 
     async def act(
-        self, environment: str, component: str, name: str, printer: Printer, consent: Consent = CONSENT_NOT_REQUIRED
+        self,
+        environment: str,
+        component: str,
+        name: str,
+        printer: Printer,
+        consent: Consent = CONSENT_NOT_REQUIRED,
+        *,
+        times: int = 1,
     ) -> Outcome:
-        """Run an action on a component, or on one application of a Docker host, as "HOST/APPLICATION"."""
+        """Run an action on "COMPONENT" or "COMPONENT/PART"; a scaling takes so many steps in one run."""
         records = self._records
         records.check_action(environment, component, name)
         record = records.record(environment)
         with records.journal_entry(name, environment, component) as entry:
-            async with action_context(records, environment, component, name) as context:
+            async with action_context(records, environment, component, name, times) as context:
                 if name in LIVE:
                     return await self.execute(
                         context, await self._live(context, record, component, name), printer, entry

@@ -28,9 +28,9 @@ class Plans:
             await choose_nodes(context, only)
             return Plan(plan_steps(await planned_steps(context), {}), context.cloud.simulated)
 
-    async def action(self, environment: str, place: str, name: str) -> Plan:
+    async def action(self, environment: str, place: str, name: str, *, times: int = 1) -> Plan:
         self._records.check_action(environment, place, name)
-        async with action_context(self._records, environment, place, name) as context:
+        async with action_context(self._records, environment, place, name, times) as context:
             if name in LIVE:
                 host, application = self._records.application_host(context.declared, place)
                 planned = await plan(live_graph(context, host.name, application, name))

@@ -62,6 +62,13 @@ def forget(records: Records, environment: str) -> str:
     return f"environment {environment} was removed" + (f"; {restore_hint(trashed)}" if trashed else "")
 
 
+def hand_over(store: Store, environment: str) -> str:
+    """Forget an environment that another home has imported; the caller holds its lock. Returns its trash entry."""
+    trashed = trash_environment(store, environment, "abandoned")
+    _delete(store, environment)
+    return trashed.id
+
+
 def _delete(store: Store, environment: str) -> None:
     """The record goes last: what is left until then can be forgotten again."""
     delete_keys(store.home, environment)

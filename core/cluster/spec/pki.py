@@ -75,7 +75,7 @@ class Pki:
             return
         key = ec.generate_private_key(ec.SECP256R1())
         subject = _name(common_name, "")
-        self._write(name, _sign_authority(subject, key, subject, key), key)
+        self._write(name, Pair(_certificate_pem(_sign_authority(subject, key, subject, key)), _pem(key)))
 
     def generations(self, name: str) -> list[int]:
         """The numbers of the authorities that are accepted; the first one issues."""
@@ -152,6 +152,10 @@ class Pki:
 
     def issue(self, leaf: Leaf) -> None:
         """Issue the leaf certificate with a new key."""
+        self._write(leaf.file, self.sign(leaf))
+
+    def sign(self, leaf: Leaf) -> Pair:
+        """A new certificate and key that are not written anywhere."""
         authority = x509.load_pem_x509_certificate(self.authority(leaf.authority))
         signer = self._signer(leaf.authority, authority)
         key = ec.generate_private_key(ec.SECP256R1())
@@ -169,7 +173,8 @@ class Pki:
             builder = builder.add_extension(
                 x509.SubjectAlternativeName([_general_name(name) for name in leaf.names]), critical=False
             )
-        self._write(leaf.file, builder.sign(signer, hashes.SHA256()), key, self._bridge(leaf.authority, authority))
+        certificate = _certificate_pem(builder.sign(signer, hashes.SHA256()))
+        return Pair(certificate + self._bridge(leaf.authority, authority), _pem(key))
 
     def _bridge(self, name: str, authority: x509.Certificate) -> bytes:
         """The authority's certificate cross-signed by its predecessor; empty for the first authority.
@@ -201,15 +206,13 @@ class Pki:
         if not (self.directory / name).exists():
             write_private(self.directory / name, content)
 
-    def _write(
-        self, file: str, certificate: x509.Certificate, key: ec.EllipticCurvePrivateKey, chain: bytes = b""
-    ) -> None:
+    def _write(self, file: str, pair: Pair) -> None:
         path = self.directory / file
         # A crash between the two writes must not leave a pair that does not match, and `is_current` checks only the
         # certificate: so remove the old one before writing the new key.
         path.with_suffix(".crt").unlink(missing_ok=True)
-        write_private(path.with_suffix(".key"), _pem(key))
-        write_private(path.with_suffix(".crt"), _certificate_pem(certificate) + chain)
+        write_private(path.with_suffix(".key"), pair.key)
+        write_private(path.with_suffix(".crt"), pair.certificate)
 
 
 def _sign_authority(

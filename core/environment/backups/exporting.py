@@ -63,7 +63,7 @@ def export_archive(
             with snapshot.open("rb") as source, large_member(archive, f"{SNAPSHOTS}{snapshot.name}") as member:
                 shutil.copyfileobj(source, member)
         yield archive
-        if not _is_bound(store, environment):
+        if not is_bound(store, environment):
             # Now: as soon as the file exists, another home may import it.
             store.values.set(environment, "", EXPORTED, True)
 
@@ -97,11 +97,11 @@ def _manifest(store: Store, environment: str) -> dict[str, Any]:
         "home": home_identity(store.home),
         "place": home_location(store),
         "time": time.time(),
-        "bound": _is_bound(store, environment),
+        "bound": is_bound(store, environment),
     }
 
 
-def _is_bound(store: Store, environment: str) -> bool:
+def is_bound(store: Store, environment: str) -> bool:
     """Whether the environment's machines are files and processes of this home."""
     is_local = (store.home / "nspawn" / environment).is_dir() or is_simulated(store, environment)
     return is_local and bool(store.machines.list(environment))

@@ -11,6 +11,7 @@ from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus,
 from core.catalogue import with_known_replicas
 from core.cluster.context import ClusterContext
 from core.cluster.health.conditions import api_unavailable, observe_cluster
+from core.cluster.health.emergency_access import emergency_notices
 from core.cluster.health.reboots import observe_reboots
 from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts.steps import host_status, probe_host
@@ -101,7 +102,8 @@ def _in_namespace(components: Sequence[ComponentStatus], namespace: str) -> tupl
 async def _probe_component(context: EnvironmentContext, component: Component) -> ComponentStatus:
     if isinstance(component, KubernetesCluster):
         cluster = context.clusters[component.name]
-        return await _with_reboots(context, cluster, cluster.blueprint.layout.nodes, _probe_cluster(cluster))
+        status = await _with_reboots(context, cluster, cluster.blueprint.layout.nodes, _probe_cluster(cluster))
+        return replace(status, conditions=(*status.conditions, *emergency_notices(cluster)))
     if isinstance(component, KubernetesPod):
         return await _probe_pod(context, component)
     if isinstance(component, KubernetesManifest):

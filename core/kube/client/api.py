@@ -269,10 +269,22 @@ class Cluster:
         return self._transport.stream(path, query, silence=silence, accept=accept)
 
     def socket(
-        self, path: str, query: Query, protocols: Sequence[str], *, heartbeat: float | None = HEARTBEAT
+        self,
+        path: str,
+        query: Query,
+        protocols: Sequence[str],
+        *,
+        heartbeat: float | None = HEARTBEAT,
+        headers: Mapping[str, str] | None = None,
     ) -> AbstractAsyncContextManager[ClientWebSocketResponse]:
         """A WebSocket to a subresource; see `Transport.socket`."""
-        return self._transport.socket(path, query, protocols, heartbeat=heartbeat)
+        return self._transport.socket(path, query, protocols, heartbeat=heartbeat, headers=headers or {})
+
+    def forward(
+        self, method: str, target: str, headers: Mapping[str, str], body: bytes
+    ) -> AbstractAsyncContextManager[ClientResponse]:
+        """Another client's request; see `Transport.forward`."""
+        return self._transport.forward(method, target, headers, body)
 
     async def _write(
         self, method: str, path: str, body: Object | Sequence[Object], *, query: Query, content: str = ""

@@ -57,7 +57,7 @@ async def open_client(
     await ensure_aiohttp()
     with client_settings(resolve_context(kubeconfig, name), name, file) as declared:
         # aiohttp finds the proxy for each of several servers, but would then also send them a password from ~/.netrc.
-        settings = replace(declared, proxy=declared.proxy or _proxy_for(declared.host)) if file else declared
+        settings = replace(declared, proxy=declared.proxy or proxy_for(declared.host)) if file else declared
         trust_env = file is None and not settings.proxy and not _is_in_no_proxy_network(settings.host)
         pool = _pool(settings, _tls_context(settings, strict=file is None), socket_factory, trust_env=trust_env)
     headers = {"User-Agent": _USER_AGENT, "authorization": settings.authorization}
@@ -101,7 +101,7 @@ def _uses_socks(settings: ClientSettings) -> bool:
     return str(settings.proxy or "").startswith("socks")
 
 
-def _proxy_for(server: str) -> str | None:
+def proxy_for(server: str) -> str | None:
     """The proxy that the environment variables name for a server."""
     from urllib.request import getproxies, proxy_bypass
 

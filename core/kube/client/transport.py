@@ -31,6 +31,14 @@ HEARTBEAT = 40.0
 A lost connection is detected after 61 s, as in kubectl (k8s.io/client-go, tools/remotecommand/websocket.go).
 """
 
+_UNCHANGED = {
+    "allow_redirects": False,
+    "auto_decompress": False,
+    "skip_auto_headers": ("Accept", "Accept-Encoding", "Content-Type"),
+    "read_bufsize": 2**17,
+}
+"""aiohttp's options for a forwarded request; the small buffer is all that a slow reader occupies."""
+
 _MAX_CONCURRENT = 8
 """The maximum number of concurrent requests: each needs a connection, whose TLS handshake is expensive."""
 
@@ -91,8 +99,23 @@ class Transport:
             yield response
 
     @asynccontextmanager
+    async def forward(
+        self, method: str, target: str, headers: Mapping[str, str], body: bytes
+    ) -> AsyncIterator[ClientResponse]:
+        """Another client's request to a path with its query; any answer is passed on as it is, without a time limit."""
+        await ensure_aiohttp()
+        import aiohttp
+
+        options = {"timeout": aiohttp.ClientTimeout(sock_connect=self._connect_timeout), **_UNCHANGED}
+        try:
+            async with await self._request(method, target, headers, data=body or None, **options) as response:
+                yield response
+        except (aiohttp.ClientError, OSError, TimeoutError) as error:
+            raise self._connection_error(error) from None
+
+    @asynccontextmanager
     async def socket(
-        self, path: str, query: Query, protocols: Sequence[str], *, heartbeat: float | None
+        self, path: str, query: Query, protocols: Sequence[str], *, heartbeat: float | None, headers: Mapping[str, str]
     ) -> AsyncIterator[ClientWebSocketResponse]:
         """A WebSocket to a subresource (exec, attach, port-forward) with one of the given subprotocols.
 
@@ -103,6 +126,7 @@ class Transport:
         import aiohttp
 
         async def connect(to: Connection) -> ClientWebSocketResponse:
+            to.headers.update(headers)
             socket: ClientWebSocketResponse = await to.pool.ws_connect(
                 f"{to.host}{path}",
                 params=list(query),

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import builtins
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
@@ -33,6 +33,9 @@ class FakeEnvironments:
 
     def changes(self, environment: str) -> AsyncIterator[EnvironmentStatus]:
         return self.backend.follow(environment)
+
+    def troubles(self) -> Sequence[str]:
+        return ()
 
     def refresh(self) -> None:
         self.backend.refresh()

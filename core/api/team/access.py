@@ -1,0 +1,89 @@
+"""Roles, and who has them."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Literal, get_args
+
+from core.actions import COMPONENT_ACTIONS
+
+Role = Literal["view", "operate", "change", "own"]
+ROLES: tuple[Role, ...] = get_args(Role)
+"""Each role includes those before it."""
+
+TOKEN_PREFIX = "gdl_"
+"""Begins the secret of every token, so that scanners and redaction recognize it."""
+
+PINNED_NAME = "gondolier-server"
+"""A name in a server's own certificate, by which clients verify it at whatever address they reach it."""
+
+COUNT_ACTIONS = ("set-workers", "set-gateways", "set-replicas")
+
+ACTION_ROLES: dict[str, Role] = {
+    "view": "view",
+    **dict.fromkeys((*COMPONENT_ACTIONS, *COUNT_ACTIONS, "cancel", "maintain"), "operate"),
+    **dict.fromkeys(("plan", "deploy", "approve"), "change"),
+    **dict.fromkeys(("destroy", "abandon", "read-only", "rotate", "restore", "export", "ssh", "emergency"), "own"),
+}
+"""All that can be done with an environment, and the role that it needs."""
+
+TokenKind = Literal["token", "person", "job"]
+"""Created by an administrator, or for the login of a person or a CI job."""
+
+
+@dataclass(frozen=True, slots=True)
+class Permission:
+    """A role in the environments that match a pattern; `actions`, if any, are the only ones that it allows.
+
+    A pattern of the form ENVIRONMENT/COMPONENT allows actions on that component alone.
+    """
+
+    environments: tuple[str, ...]
+    role: Role
+    actions: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Identity:
+    """A caller, with what the server's settings allow it now; its login ends at `expires`."""
+
+    name: str
+    kind: TokenKind
+    administrator: bool
+    permissions: tuple[Permission, ...]
+    expires: float
+
+
+@dataclass(frozen=True, slots=True)
+class Token:
+    """A token or a login, without its secret; times are in seconds since the epoch."""
+
+    id: int
+    identity: Identity
+    creator: str
+    created: float
+
+
+@dataclass(frozen=True, slots=True)
+class IssuedToken:
+    """A token with its secret, which is shown only this once."""
+
+    token: Token
+    secret: str
+
+
+@dataclass(frozen=True, slots=True)
+class IdentityProvider:
+    """The OpenID Connect provider at which people log in; `authority` is its CA as PEM, if it has its own."""
+
+    issuer: str
+    client_id: str
+    scopes: tuple[str, ...]
+    authority: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class LoginOptions:
+    """How to log in; without a `provider`, people need a token."""
+
+    provider: IdentityProvider | None
