@@ -1,0 +1,114 @@
+"""A caller, and the rules of roles."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+from fnmatch import fnmatchcase
+
+from core.api.team.access import ACTION_ROLES, ROLES, Identity, Permission, Role, Token
+from core.api.team.errors import LoginRequired, NotAllowed
+from core.server.settings import Job, ServerSettings
+from core.server.state.tokens import TokenRecord
+
+SERVER = "server:upkeep"
+"""The owner of the server's own tasks; no person's name has a colon."""
+
+_IMPLIED = {"plan": ("view",), "deploy": ("view", "plan"), "approve": ("view",)}
+"""A plan shows the document, and a deployment begins with a plan."""
+
+
+@dataclass(frozen=True, slots=True)
+class Caller:
+    """The holder of a token."""
+
+    token: int
+    identity: Identity
+
+    @property
+    def name(self) -> str:
+        return self.identity.name
+
+    def may(self, action: str, environment: str, target: str = "") -> bool:
+        """Whether an action is allowed in the environment, or on its "COMPONENT[/PART]"."""
+        permissions = self._permissions_in(environment, target.partition("/")[0])
+        return self.identity.administrator or any(_allows(permission, action) for permission in permissions)
+
+    def require(self, action: str, environment: str, target: str = "") -> None:
+        """Raises `NotAllowed` unless the action is allowed."""
+        if not self.may(action, environment, target):
+            fix = f"it needs the role {ACTION_ROLES[action]}; `gondolier login` shows yours"
+            raise NotAllowed(f"{self.name} is not allowed the action {action}", where=environment, fix=fix)
+
+    def require_administrator(self, purpose: str) -> None:
+        if not self.identity.administrator:
+            raise NotAllowed(f"only an administrator may {purpose}")
+
+    def knows(self, environment: str) -> bool:
+        """Whether the caller may learn that the environment exists."""
+        patterns = (pattern for permission in self.identity.permissions for pattern in permission.environments)
+        return self.identity.administrator or matches((pattern.partition("/")[0] for pattern in patterns), environment)
+
+    def role_in(self, environment: str) -> Role | None:
+        """The role in the environment's clusters; a permission for single actions gives at most `view`."""
+        if self.identity.administrator:
+            return "own"
+        roles = [permission.role for permission in self._permissions_in(environment) if not permission.actions]
+        return max(roles, key=ROLES.index, default="view" if self.may("view", environment) else None)
+
+    def _permissions_in(self, environment: str, component: str = "") -> Iterator[Permission]:
+        for permission in self.identity.permissions:
+            places = (pattern.partition("/") for pattern in permission.environments)
+            if any(
+                fnmatchcase(environment, pattern) and (not part or (component and fnmatchcase(component, part)))
+                for pattern, _, part in places
+            ):
+                yield permission
+
+
+def matches(patterns: Iterable[str], name: str) -> bool:
+    return any(fnmatchcase(name, pattern) for pattern in patterns)
+
+
+def _allows(permission: Permission, action: str) -> bool:
+    if ROLES.index(permission.role) < ROLES.index(ACTION_ROLES[action]):
+        return False
+    return not permission.actions or any(action in (name, *_IMPLIED.get(name, ())) for name in permission.actions)
+
+
+def identity_of(record: TokenRecord, settings: ServerSettings) -> Identity:
+    """What a token allows under the present settings."""
+    rights = record.rights
+    administrator, permissions = rights.administrator, rights.permissions
+    if record.kind == "person" and settings.oidc is not None and settings.oidc.issuer == rights.issuer:
+        administrator = not {*settings.administrators}.isdisjoint(rights.groups)
+        permissions = tuple(role.permission for role in settings.roles if role.group in rights.groups)
+    elif record.kind == "job":
+        permissions = tuple(
+            job.permission for job in matching_jobs(settings, rights.issuer, rights.claims, rights.audiences)
+        )
+    return Identity(record.name, record.kind, administrator, permissions, record.expires)
+
+
+def matching_jobs(settings: ServerSettings, issuer: str, claims: dict[str, str], audiences: Iterable[str]) -> list[Job]:
+    """The jobs of the settings whose patterns all match."""
+    return [
+        job
+        for job in settings.jobs
+        if job.issuer == issuer and job.audience in audiences
+        if all(name in claims and fnmatchcase(claims[name], pattern) for name, pattern in job.claims.items())
+    ]
+
+
+def caller_of(record: TokenRecord | None, settings: ServerSettings) -> Caller:
+    """Raises `LoginRequired` unless the token is valid."""
+    if record is None:
+        raise LoginRequired("the token is unknown, or was revoked", fix="`gondolier login URL`")
+    if record.expires <= time.time():
+        raise LoginRequired("the token has expired", fix="`gondolier login URL`")
+    return Caller(record.id, identity_of(record, settings))
+
+
+def token_of(record: TokenRecord, settings: ServerSettings) -> Token:
+    return Token(record.id, identity_of(record, settings), record.creator, record.created)

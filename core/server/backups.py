@@ -1,0 +1,135 @@
+"""The backup of a whole server in one encrypted file: databases, keys, certificate and settings.
+
+Snapshots and volumes are in the backups of its environments. `python -m core.server.backups` writes today's file.
+"""
+
+from __future__ import annotations
+
+import shutil
+import sqlite3
+import sys
+import time
+from collections.abc import Iterator
+from contextlib import closing, suppress
+from pathlib import Path, PurePosixPath
+from zipfile import ZipFile
+
+from core.server.service import SECRETS_KEY, Service
+from core.server.settings import read_own_secret, read_server_settings
+from core.server.state import state
+from core.server.tasks.endings import finish
+from core.store.export_file import Label, new_archive, unlock, verify_checksum
+from core.store.home import DATABASE, IDENTITY, expand_path, home_directory, home_identity, prepare
+from core.store.keys import open_private_file
+from core.store.settings import settings_file
+from core.support.errors import Refusal, Trouble
+from core.support.scratch import is_scratch, scratch_directory
+
+LABEL = "(server)"
+"""In place of an environment's name, which it cannot be."""
+
+_DATABASES = (f"{state.DIRECTORY}/{state.DATABASE}", DATABASE)
+"""A home counts as restored once it has the last of them."""
+
+_FILES = (IDENTITY, "keys", "inventory", "trash", "versions.yaml", "server/server.crt", "server/server.key")
+_HOME, _SETTINGS = "home/", "settings/"
+
+
+def write_backup(home: Path, file: Path, passphrase: str) -> None:
+    """The databases are copied first: keys that are newer than their records are what a killed run leaves, too."""
+    label = Label(LABEL, home_identity(home), time.time())
+    with new_archive(file, label, passphrase) as archive, scratch_directory(home) as scratch:
+        for name in _DATABASES:
+            archive.write(_copy_of(home / name, scratch / Path(name).name), f"{_HOME}{name}")
+        for name, path in _files(home):
+            # A run may have replaced it meanwhile; the next backup follows that run.
+            with suppress(FileNotFoundError):
+                archive.write(path, name)
+
+
+def _copy_of(database: Path, copy: Path) -> Path:
+    with closing(sqlite3.connect(database)) as source, closing(sqlite3.connect(copy)) as target:
+        source.backup(target)
+    return copy
+
+
+def _files(home: Path) -> Iterator[tuple[str, Path]]:
+    for path in (path for name in _FILES for path in (home / name, *sorted((home / name).rglob("*")))):
+        if path.is_file() and not is_scratch(path.relative_to(home)):
+            yield f"{_HOME}{path.relative_to(home).as_posix()}", path
+    yield from _settings_files().items()
+
+
+def _settings_files() -> dict[str, Path]:
+    return {
+        f"{_SETTINGS}config.toml": settings_file(),
+        f"{_SETTINGS}{SECRETS_KEY}": settings_file().with_name(SECRETS_KEY),
+    }
+
+
+def write_scheduled_backup() -> Path:
+    """Replace today's file, then delete all but the newest ones."""
+    settings, home = read_server_settings(settings_file()), home_directory()
+    if settings.backup is None or not (directory := expand_path(settings.backup.directory)).is_dir():
+        # It is not created: it may be where a disk should be mounted.
+        raise Trouble("no backup: `server.backup.directory` does not exist", fix="mount or create it")
+    prefix = f"server-{home_identity(home)}"
+    file = directory / "server" / f"{prefix}-{time.strftime('%Y-%m-%d', time.gmtime())}.backup"
+    write_backup(home, file, read_own_secret(settings.backup.passphrase_file))
+    verify_checksum(file)
+    for old in sorted({*file.parent.glob(f"{prefix}-*.backup")} - {file}, reverse=True)[settings.keep - 1 :]:
+        old.unlink()
+    return file
+
+
+def restore_server(file: Path, passphrase: str) -> str:
+    """Fill an empty home from a backup; returns a message.
+
+    Raises:
+        Refusal: the file is no such backup, or the home is in use.
+    """
+    export, home = verify_checksum(file), home_directory()
+    if export.label is None or export.label.environment != LABEL:
+        raise Refusal("this is not the backup of a server", where=str(file), fix="use `gondolier restore`")
+    if (home / DATABASE).exists():
+        raise Refusal(
+            "the home is in use", where=str(home), fix="move it away, or set GONDOLIER_HOME to a new directory"
+        )
+    with unlock(export, passphrase)() as archive:
+        _refuse_another_key(archive)
+        prepare(home)
+        _extract(archive, home)
+    _end_tasks()
+    written = time.strftime("%Y-%m-%d %H:%M", time.localtime(export.label.time))
+    return f"the server is back as of {written}; tokens that were revoked since then are valid again"
+
+
+def _refuse_another_key(archive: ZipFile) -> None:
+    name = f"{_SETTINGS}{SECRETS_KEY}"
+    key = _settings_files()[name]
+    if key.exists() and name in archive.namelist() and key.read_bytes() != archive.read(name):
+        raise Refusal("this is the key of another server's secrets", where=str(key), fix="move it away")
+
+
+def _extract(archive: ZipFile, home: Path) -> None:
+    """Settings that exist already are kept: they may be newer."""
+    targets = {name: path for name, path in _settings_files().items() if not path.exists()}
+    names = (name for name in archive.namelist() if name.startswith(_HOME))
+    targets |= {name: home.joinpath(*PurePosixPath(name).parts[1:]) for name in names if ".." not in name.split("/")}
+    for name in sorted(targets.keys() & {*archive.namelist()}, key=f"{_HOME}{DATABASE}".__eq__):
+        with archive.open(name) as content, open_private_file(targets[name]) as target:
+            shutil.copyfileobj(content, target)
+
+
+def _end_tasks() -> None:
+    """The lost server may have done them since."""
+    with closing(Service()) as service:
+        for record in service.state.tasks.active():
+            finish(service, record.task.id, "interrupted", "the server was restored from a backup")
+
+
+if __name__ == "__main__":
+    try:
+        print(write_scheduled_backup())
+    except (Trouble, OSError) as trouble:
+        sys.exit(str(trouble))

@@ -1,0 +1,89 @@
+"""Issues the server's tokens: for verified ID tokens, and at an administrator's request."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from typing import Any
+
+from core.api.team.access import IssuedToken
+from core.api.team.errors import LoginRequired, NotAllowed
+from core.server.access.callers import matching_jobs, token_of
+from core.server.service import Service
+from core.server.settings import NAME, Oidc, ServerSettings
+from core.server.state.tokens import Rights, TokenRecord, Tokens
+from core.support.errors import Refusal
+
+MAX_TOKEN_SECONDS = 366 * 86400
+
+JOB_SECONDS = 4 * 3600
+"""A job cannot renew its login, and may wait for a long deployment."""
+
+_UNFIT = re.compile(r"[^A-Za-z0-9._@-]+")
+"""A name is sent in an HTTP header to clusters; a colon marks the names of tokens and jobs."""
+
+
+def trusted_issuers(settings: ServerSettings) -> dict[str, str | None]:
+    """The CA file of each issuer, None for the system's authorities."""
+    people = {settings.oidc.issuer: settings.oidc.ca} if settings.oidc else {}
+    return {job.issuer: job.ca for job in settings.jobs} | people
+
+
+def log_in(tokens: Tokens, settings: ServerSettings, claims: Mapping[str, Any], renewing: str = "") -> IssuedToken:
+    """The login of a person or a job; a person's login keeps the secret that it is `renewing`, and so its streams.
+
+    Raises:
+        LoginRequired: the ID token is for somebody else. NotAllowed: its holder has no role.
+    """
+    audiences, oidc = _texts(claims["aud"]), settings.oidc
+    is_person = oidc is not None and oidc.issuer == claims["iss"] and oidc.client_id in audiences
+    if oidc is not None and is_person and claims.get("azp", oidc.client_id) == oidc.client_id:
+        record, secret = _log_in_person(tokens, settings, oidc, claims, renewing)
+    else:
+        record, secret = _log_in_job(tokens, settings, claims, audiences)
+    return IssuedToken(token_of(record, settings), secret)
+
+
+def _log_in_person(
+    tokens: Tokens, settings: ServerSettings, oidc: Oidc, claims: Mapping[str, Any], renewing: str
+) -> tuple[TokenRecord, str]:
+    rights = Rights(issuer=oidc.issuer, groups=_texts(claims.get(oidc.groups_claim)))
+    if not renewing and {*settings.administrators, *(role.group for role in settings.roles)}.isdisjoint(rights.groups):
+        groups = ", ".join(rights.groups) or f"none in the claim `{oidc.groups_claim}`"
+        raise NotAllowed(f"none of your groups has a role on this server ({groups})", fix="ask an administrator")
+    wanted = _UNFIT.sub("-", str(claims.get(oidc.name_claim) or claims["sub"]))[:48]
+    name = tokens.name_of(oidc.issuer, str(claims["sub"]), wanted)
+    if not renewing:
+        return tokens.create(name, "person", rights, name, oidc.session)
+    if (former := tokens.find(renewing)) is not None and (former.kind, former.name) == ("person", name):
+        tokens.renew(former.id, rights, oidc.session)
+        if renewed := tokens.get(former.id):
+            return renewed, renewing
+    raise LoginRequired("the login was revoked", fix="`gondolier login URL`")
+
+
+def _log_in_job(
+    tokens: Tokens, settings: ServerSettings, claims: Mapping[str, Any], audiences: tuple[str, ...]
+) -> tuple[TokenRecord, str]:
+    texts = {name: str(claim).lower() if isinstance(claim, bool) else str(claim) for name, claim in claims.items()}
+    jobs = matching_jobs(settings, claims["iss"], texts, audiences)
+    if not jobs:
+        fix = "compare its audience and claims with `server.jobs` in the server's settings"
+        raise LoginRequired("this ID token is neither for this server's client nor of one of its jobs", fix=fix)
+    used = {name: texts[name] for job in jobs for name in job.claims}
+    rights = Rights(issuer=claims["iss"], audiences=audiences, claims=used)
+    return tokens.create(f"job:{jobs[0].name}", "job", rights, texts["sub"], JOB_SECONDS)
+
+
+def create_token(service: Service, creator: str, name: str, rights: Rights, seconds: float) -> IssuedToken:
+    """Raises `Refusal` for an unfit name or period."""
+    if not re.fullmatch(NAME, name) or seconds > MAX_TOKEN_SECONDS:
+        raise Refusal("a token needs a name of at most 48 letters, digits and `._@-`, and ends within a year")
+    record, secret = service.state.tokens.create(f"api:{name}", "token", rights, creator, seconds)
+    service.note(creator, "create-token", "", f"created {record.id} for {name}")
+    return IssuedToken(token_of(record, service.settings), secret)
+
+
+def _texts(claim: object) -> tuple[str, ...]:
+    """A claim that is one text or a list of them."""
+    return tuple(text for text in (claim if isinstance(claim, list) else [claim]) if isinstance(text, str))

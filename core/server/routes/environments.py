@@ -1,0 +1,155 @@
+"""Environments: their status, endpoints and journal, and read-only mode."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncGenerator
+from contextlib import aclosing
+from dataclasses import dataclass, replace
+from typing import Annotated
+
+from fastapi import APIRouter, Query, Response
+
+from core.api.home.versions import ClusterVersions
+from core.api.operations import JournalEntry, JournalQuery, Result
+from core.api.status import EndpointStatus, EnvironmentStatus
+from core.api.team.tasks import Message
+from core.backend.guards import READ_ONLY, read_guardrails
+from core.model.base import Boolean
+from core.model.schema.guardrails import Guardrails
+from core.server.access.callers import Caller
+from core.server.metrics import Metrics
+from core.server.routes.bodies import Body
+from core.server.routes.visits import Anybody, Member, Viewer
+from core.server.service import Service
+from core.server.web.events import EventStream, described, event
+
+router = APIRouter(tags=["environments"])
+monitoring = APIRouter(tags=["server"])
+
+_Text = Annotated[str, Query(max_length=1000)]
+
+
+@dataclass(frozen=True, slots=True)
+class Overview:
+    """The environments that the caller may view, those of them that are read-only, and the server's guardrails."""
+
+    environments: tuple[str, ...]
+    read_only: tuple[str, ...]
+    guardrails: Guardrails
+
+
+class ReadOnly(Body):
+    on: Boolean
+
+
+@router.get("/overview")
+async def get_overview(visit: Anybody) -> Overview:
+    """The names of the environments, with what guards them; this is much quicker than their list."""
+    return await visit.call(_overview, visit.caller)
+
+
+def _overview(service: Service, caller: Caller) -> Overview:
+    names = tuple(service.visible(caller))
+    read_only = tuple(name for name in names if service.store.values.get(name, "", READ_ONLY))
+    return Overview(names, read_only, read_guardrails())
+
+
+@router.get("/environments")
+async def list_environments(visit: Anybody) -> list[EnvironmentStatus]:
+    """The environments that the caller may view, from the database alone."""
+    return await visit.call(_statuses, visit.caller)
+
+
+def _statuses(service: Service, caller: Caller) -> list[EnvironmentStatus]:
+    records = service.backend(caller.name).records
+    return [records.status(record) for record in service.store.environments.list() if caller.may("view", record.name)]
+
+
+@router.get("/statuses", **described("`status` with an EnvironmentStatus"))
+async def follow_statuses(visit: Anybody) -> Response:
+    """The live status of each environment that the caller may view, and a new one after each change."""
+
+    async def events() -> AsyncGenerator[bytes]:
+        async with aclosing(visit.parts.statuses.follow(visit.caller)) as statuses:
+            async for status in statuses:
+                yield event("status", status)
+
+    return EventStream(visit.parts.streams, visit.caller, None, events())
+
+
+@router.post("/statuses/refresh")
+async def refresh_statuses(visit: Anybody) -> Message:
+    """Ask the machines again now, for all that follow the statuses."""
+    visit.parts.statuses.refresh()
+    return Message("the statuses are read again")
+
+
+@router.get("/environments/{environment}")
+async def get_environment(visit: Viewer) -> EnvironmentStatus:
+    """An environment from the database alone."""
+    return await visit.backend.environments.get(visit.name)
+
+
+@router.get("/environments/{environment}/status")
+async def get_status(visit: Viewer) -> EnvironmentStatus:
+    """An environment with live facts from its machines and clusters."""
+    return await visit.backend.environments.status(visit.name)
+
+
+@router.get("/environments/{environment}/records")
+async def get_recorded_machines(visit: Viewer) -> EnvironmentStatus:
+    """Its state and its recorded machines alone, which is all that the check before a live action needs."""
+    return await visit.backend.guards.status(visit.name)
+
+
+@router.get("/environments/{environment}/endpoints")
+async def list_endpoints(visit: Viewer) -> list[EndpointStatus]:
+    """The addresses of its applications."""
+    return await visit.backend.environments.endpoints(visit.name)
+
+
+@router.put("/environments/{environment}/read-only")
+async def set_read_only(visit: Member, switch: ReadOnly) -> Message:
+    """Make it read-only for tasks and for the proxy, or writable again."""
+    visit.caller.require("read-only", visit.name)
+    await visit.backend.guards.set_read_only(visit.name, switch.on)
+    return Message(f"environment {visit.name} is {'read-only' if switch.on else 'writable'}")
+
+
+@router.get("/journal")
+async def find_journal_entries(
+    visit: Anybody,
+    *,
+    environment: _Text = "",
+    cluster: _Text = "",
+    action: _Text = "",
+    result: Result | None = None,
+    text: _Text = "",
+    since: Annotated[float | None, Query(allow_inf_nan=False)] = None,
+    most: Annotated[int, Query(ge=0, le=10_000)] = 1000,
+) -> list[JournalEntry]:
+    """Who did what in the environments that the caller may view, newest first; an administrator sees logins, too."""
+    query = JournalQuery(environment, cluster, action, result, text, since, most)
+    places = [environment] if environment else await visit.service.call(visit.service.store.operations.environments)
+    if visit.caller.identity.administrator:
+        places = [environment]
+    else:
+        places = [place for place in places if place and not place.startswith("@") and visit.caller.may("view", place)]
+    entries = [
+        entry for place in places for entry in await visit.backend.journal.find(replace(query, environment=place))
+    ]
+    return sorted(entries, key=lambda entry: -entry.id)[:most]
+
+
+@router.get("/versions")
+async def list_cluster_versions(visit: Anybody) -> list[ClusterVersions]:
+    """What each cluster has installed, and what its next deployment would install."""
+    known = await visit.backend.versions.known()
+    return [cluster for cluster in known.clusters if visit.caller.may("view", cluster.environment)]
+
+
+@monitoring.get("/metrics", response_class=Response, responses={200: {"content": {"text/plain": {}}}})
+async def get_metrics(visit: Anybody) -> Response:
+    """Metrics for Prometheus, of the server and of the environments that the caller may view."""
+    metrics = Metrics(visit.service, visit.caller, len(visit.parts.streams), visit.parts.backups.written)
+    return Response(await visit.service.call(metrics.text), media_type="text/plain; version=0.0.4")

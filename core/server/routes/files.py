@@ -1,0 +1,208 @@
+"""Environments in encrypted files: exports, backups, restores, and moves to and from the server."""
+
+from __future__ import annotations
+
+import hashlib
+from dataclasses import dataclass
+from typing import Annotated, Literal
+
+from fastapi import APIRouter, Request
+from fastapi.responses import FileResponse
+from msgspec.structs import replace
+from pydantic import Field
+from starlette.background import BackgroundTask
+
+from core.api.team.tasks import Message, Task
+from core.backend.runs.removal import hand_over
+from core.cluster.etcd.snapshots import cluster_of
+from core.engine.lock import acquire
+from core.environment.trash.discarding import snapshots_of
+from core.model.base import Boolean
+from core.server.access.callers import Caller
+from core.server.routes.bodies import Acceptance, Body, Passphrase, Secrets, Word
+from core.server.routes.tasks import find_task
+from core.server.routes.visits import Anybody, EnvironmentVisit, Member, NamedVisit, Number, Queue, Stranger
+from core.server.service import Service
+from core.server.state import orders
+from core.server.state.orders import Order, Work
+from core.server.state.tasks import TaskRecord
+from core.server.tasks import plans
+from core.server.tasks.admission import require_permission
+from core.server.tasks.documents import store_secrets
+from core.server.tasks.execution import PASSPHRASE, restore_point
+from core.server.tasks.reports import OUTPUT, task_directory
+from core.server.upkeep import UPLOADS
+from core.store.export_file import read_header
+from core.store.home import private_directory
+from core.support.errors import NotFound, Refusal
+from core.support.scratch import scratch_directory
+from core.support.spelling import name_advice
+
+router = APIRouter(tags=["files"])
+
+UploadId = Annotated[str, Field(pattern=r"^[0-9a-f]{64}$")]
+
+_BINARY = {"application/octet-stream": {"schema": {"type": "string", "format": "binary"}}}
+
+
+@dataclass(frozen=True, slots=True)
+class Uploaded:
+    """A file that waits a day for its use; `id` is its SHA-256."""
+
+    id: str
+
+
+class Export(Body):
+    """A file with all keys: an `export`, a `backup` with new snapshots, or the `hand-over` for a move."""
+
+    kind: Literal["export", "backup", "hand-over"]
+    passphrase: Passphrase
+    component: Word = Field("", description="The only cluster or Docker host of a backup.")
+    volumes: Boolean = False
+
+
+class Import(Body):
+    """An uploaded export, with the secrets of its documents; the draft of `author` becomes the caller's."""
+
+    upload: UploadId
+    passphrase: Passphrase
+    secrets: Secrets = Field(default_factory=dict)
+    author: Word = ""
+
+
+class Restore(Acceptance):
+    """A `snapshot` that the server has, by its name, or else an `upload`."""
+
+    snapshot: Word = ""
+    upload: UploadId | None = None
+    passphrase: str = Field("", max_length=1000, repr=False)
+    volumes: Boolean = True
+    roll_back: Boolean = False
+
+
+@router.post("/uploads", status_code=201, openapi_extra={"requestBody": {"content": _BINARY}})
+async def upload_file(visit: Anybody, request: Request) -> Uploaded:
+    """Send an export, a backup or a snapshot."""
+    visit.caller.require_administrator("bring a file with keys to the server")
+    directory, digest = private_directory(visit.service.state.directory / UPLOADS), hashlib.sha256()
+    with scratch_directory(directory) as scratch:
+        with (scratch / "file").open("wb") as file:
+            async for chunk in request.stream():
+                digest.update(chunk)
+                await visit.service.call(file.write, chunk)
+        (scratch / "file").replace(directory / digest.hexdigest())
+    return Uploaded(digest.hexdigest())
+
+
+@router.post("/environments/{environment}/exports", status_code=202)
+async def export(visit: Member, queue: Queue, export: Export) -> Task:
+    """Queue the writing of a file, which its owner then downloads; a hand-over also makes the environment read-only."""
+    visit.caller.require("export", visit.name)
+    if export.kind == orders.HAND_OVER and plans.asks_approval(visit.service, visit.record):
+        visit.caller.require_administrator("move an environment whose losses need approval")
+    work = Work(action=export.kind, target=export.component, volumes=export.volumes)
+    return await queue.submit(visit, Order(work=work, passphrase=_sealed(visit, export.passphrase)))
+
+
+@router.get(
+    "/environments/{environment}/tasks/{task}/file", response_class=FileResponse, responses={200: {"content": _BINARY}}
+)
+async def download_file(visit: Member, task: Number) -> FileResponse:
+    """The file that the caller's task has written; it can be downloaded once."""
+    visit.caller.require("export", visit.name)
+    record, file = await find_task(visit, task), task_directory(visit.service, task) / OUTPUT
+    if (record.task.owner, record.task.state) != (visit.caller.name, "succeeded") or not file.is_file():
+        raise NotFound(f"task {task} has no file for you")
+    removal = BackgroundTask(file.unlink, missing_ok=True)
+    return FileResponse(file, media_type="application/octet-stream", background=removal)
+
+
+@router.post("/environments/{environment}/tasks/{task}/release")
+async def release_environment(visit: Member, task: Number) -> Message:
+    """Forget an environment whose hand-over another home has imported; its keys go to the trash."""
+    visit.caller.require("export", visit.name)
+    entry = await visit.call(_release, visit.caller, await find_task(visit, task))
+    return Message(f"the server's trash keeps its keys for 30 days, until `gondolier trash empty {entry}`")
+
+
+def _release(service: Service, caller: Caller, record: TaskRecord) -> str:
+    store, task = service.store.for_caller(caller.name), record.task
+    lock = acquire(store, task.environment)
+    try:
+        latest, origin = store.deployments.latest(task.environment), store.environments.require(task.environment).id
+        if (task.action, task.state, task.owner, record.origin) != (orders.HAND_OVER, "succeeded", caller.name, origin):
+            raise Refusal(f"task {task.id} is no hand-over of yours", where=task.environment)
+        if (latest.number if latest else 0) != record.runs_before:
+            raise Refusal("it has had another run since the hand-over", where=task.environment, fix="move it again")
+        service.note(caller.name, "move", task.environment, f"environment {task.environment} was moved to another home")
+        return hand_over(store, task.environment)
+    finally:
+        lock.release()
+
+
+@router.post("/environments/{environment}/import", status_code=202)
+async def import_environment(visit: Stranger, queue: Queue, moved: Import) -> Task:
+    """Queue the import of an environment, which marks its machines as the server's."""
+    visit.caller.require_administrator("bring a file with keys to the server")
+    if task := await queue.repeated(visit):
+        return task
+    work = Work(action=orders.IMPORT, file=_uploaded(visit, moved.upload))
+    origin = await visit.call(_origin, visit.name, work.file)
+    await visit.call(store_secrets, visit.caller, visit.name, origin, moved.secrets)
+    return await queue.submit(visit, Order(work=work, passphrase=_sealed(visit, moved.passphrase), author=moved.author))
+
+
+def _origin(service: Service, environment: str, file: str) -> str:
+    """The id of the environment in a file. Raises `Refusal` if the server has another one of its name or id."""
+    label = read_header(service.home / file).label
+    if label is None or label.environment != environment:
+        raise Refusal(f"the file is no export of environment {environment} by this version")
+    for record in service.store.environments.list():
+        if (record.name == environment) != (record.id == label.id):
+            raise Refusal(f"the server has another environment {record.name}", fix="remove one of the two")
+    return label.id
+
+
+@router.get("/environments/{environment}/snapshots")
+async def list_snapshots(visit: Member) -> list[str]:
+    """The names of the snapshots of etcd that the server keeps."""
+    visit.caller.require("restore", visit.name)
+    return sorted(path.name for path in snapshots_of(visit.service.store, visit.name).glob("*") if cluster_of(path))
+
+
+@router.post("/environments/{environment}/restore/consequences")
+async def describe_restore(visit: Member, restore: Restore) -> list[str]:
+    """What a restore would do, in sentences."""
+    work = await _restoring(visit, restore)
+    point = await restore_point(visit.service, visit.backend, visit.name, work, restore.passphrase)
+    return await visit.backend.restores.describe_restore(point, restore.accept_losses, roll_back=restore.roll_back)
+
+
+@router.post("/environments/{environment}/restore", status_code=202)
+async def restore_environment(visit: Member, queue: Queue, restore: Restore) -> Task:
+    """Queue a restore; unless the environment is protected, this accepts what that loses."""
+    order = restore.order(await _restoring(visit, restore))
+    return await queue.submit(visit, replace(order, passphrase=_sealed(visit, restore.passphrase)))
+
+
+async def _restoring(visit: EnvironmentVisit, restore: Restore) -> Work:
+    names = await list_snapshots(visit)
+    if restore.upload is None and restore.snapshot not in names:
+        raise NotFound(
+            f"there is no snapshot {restore.snapshot}", fix=name_advice(restore.snapshot, names[::-1], "the server has")
+        )
+    file = _uploaded(visit, restore.upload) if restore.upload else f"snapshots/{visit.name}/{restore.snapshot}"
+    work = Work(action=orders.RESTORE, file=file, volumes=restore.volumes, roll_back=restore.roll_back)
+    require_permission(visit.caller, visit.name, work)
+    return work
+
+
+def _uploaded(visit: NamedVisit, upload: str) -> str:
+    """The path of an upload in the home."""
+    if not (file := visit.service.state.directory / UPLOADS / upload).is_file():
+        raise NotFound("there is no such upload", fix="send the file again")
+    return file.relative_to(visit.service.home).as_posix()
+
+
+def _sealed(visit: NamedVisit, passphrase: str) -> bytes:
+    return visit.service.state.secrets.seal(passphrase.encode(), PASSPHRASE) if passphrase else b""

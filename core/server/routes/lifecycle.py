@@ -1,0 +1,123 @@
+"""Maintenance, the end of environments, and the trash."""
+
+from __future__ import annotations
+
+from typing import Annotated, Literal
+
+from fastapi import APIRouter, Path
+from pydantic import Field
+
+from core.api.home.trash import TrashListing
+from core.api.team.tasks import Message, Task
+from core.model.base import Integer
+from core.server.routes.bodies import Acceptance, Body, Word
+from core.server.routes.visits import Anybody, Member, Queue, Visit
+from core.server.state import orders
+from core.server.state.orders import Order, Work
+from core.support.errors import NotFound
+from core.support.spelling import did_you_mean
+
+router = APIRouter(tags=["maintenance"])
+
+_Entry = Annotated[str, Path(max_length=200)]
+
+
+class Retention(Body):
+    """How many snapshots and backups are kept, and for how long."""
+
+    keep: Integer = Field(ge=1, le=10_000)
+    days: Integer = Field(ge=1, le=10_000)
+
+
+class Rotation(Body):
+    keys: Literal["authorities", "encryption-key"]
+    cluster: Word = Field("", description="By default all clusters.")
+
+
+class Recovery(Acceptance):
+    cluster: Word
+
+
+@router.post("/environments/{environment}/maintenance", status_code=202)
+async def maintain(visit: Member, queue: Queue, retention: Retention | None = None) -> Task:
+    """Queue what the server does each night; it never keeps fewer snapshots and backups than its settings say."""
+    settings = visit.service.settings
+    kept = (max(retention.keep, settings.keep), max(retention.days, settings.days)) if retention else None
+    return await queue.submit(visit, Order(work=Work(action=orders.MAINTAIN), retention=kept))
+
+
+@router.post("/environments/{environment}/drift-check", status_code=202)
+async def check_drift(visit: Member, queue: Queue) -> Task:
+    """Queue a plan of the deployed document; the task fails if the plan has steps."""
+    return await queue.submit(visit, Order(work=Work(action=orders.CHECK_DRIFT)))
+
+
+@router.post("/environments/{environment}/rotation", status_code=202)
+async def rotate(visit: Member, queue: Queue, rotation: Rotation) -> Task:
+    """Queue the rotation of the authorities, which ends emergency kubeconfigs, or of the encryption key."""
+    visit.caller.require("rotate", visit.name)
+    return await queue.submit(
+        visit, Order(work=Work(action=orders.ROTATE, target=rotation.cluster, keys=rotation.keys))
+    )
+
+
+@router.post("/environments/{environment}/recovery/consequences")
+async def describe_recovery(visit: Member, recovery: Recovery) -> list[str]:
+    """What a recovery would do, in sentences."""
+    visit.caller.require("restore", visit.name)
+    return await visit.backend.restores.describe_recovery(visit.name, recovery.cluster, recovery.accept_losses)
+
+
+@router.post("/environments/{environment}/recovery", status_code=202)
+async def recover(visit: Member, queue: Queue, recovery: Recovery) -> Task:
+    """Queue the restart of an etcd that has lost its quorum; unless it is protected, this accepts what that loses."""
+    return await queue.submit(visit, recovery.order(Work(action=orders.RECOVER, target=recovery.cluster)))
+
+
+@router.get("/environments/{environment}/consequences/{action}")
+async def describe_removal(visit: Member, action: Literal["destroy", "abandon"]) -> list[str]:
+    """What the environment has, for a question before it is removed; refused as the action would be."""
+    visit.caller.require(action, visit.name)
+    return list(await visit.backend.runs.removal(visit.name, action))
+
+
+@router.post("/environments/{environment}/destruction", status_code=202)
+async def destroy(visit: Member, queue: Queue) -> Task:
+    """Queue the removal of the environment with its machines and all data on them."""
+    return await queue.submit(visit, Order(work=Work(action=orders.DESTROY)))
+
+
+@router.post("/environments/{environment}/abandonment")
+async def abandon(visit: Member) -> Message:
+    """Forget the environment, and leave its machines running."""
+    visit.caller.require("abandon", visit.name)
+    return Message(await visit.backend.runs.abandon(visit.name))
+
+
+@router.get("/trash")
+async def list_trash(visit: Anybody) -> list[TrashListing]:
+    """What the caller's own environments and their clusters have left behind, newest first."""
+    return [entry for entry in await visit.backend.trash.entries() if visit.caller.may("restore", entry.environment)]
+
+
+@router.post("/trash/{entry}/restore")
+async def restore_from_trash(visit: Anybody, entry: _Entry) -> Message:
+    """Bring an entry back, with its secrets."""
+    await _require_entry(visit, entry)
+    return Message(await visit.backend.trash.restore(entry))
+
+
+@router.delete("/trash/{entry}")
+async def delete_from_trash(visit: Anybody, entry: _Entry) -> Message:
+    """Delete an entry for good."""
+    await _require_entry(visit, entry)
+    return Message(await visit.backend.trash.empty([entry]))
+
+
+async def _require_entry(visit: Visit, name: str) -> None:
+    entries = {entry.id: entry for entry in await list_trash(visit)}
+    if name not in entries:
+        raise NotFound(
+            f"the trash has no entry {name}", fix=did_you_mean(name, entries, "`gondolier trash` lists them")
+        )
+    visit.service.enter(entries[name].environment)

@@ -1,0 +1,116 @@
+"""Logins and tokens."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+from fastapi import APIRouter, Path
+from pydantic import Field
+
+from core.api.team.access import Identity, IdentityProvider, IssuedToken, LoginOptions, Token
+from core.api.team.errors import InvalidRequest
+from core.api.team.tasks import Message
+from core.cluster.spec.trusted_authorities import read_authorities
+from core.model.base import Boolean, Integer
+from core.server import logins
+from core.server.access.callers import Caller, token_of
+from core.server.routes.bodies import Body
+from core.server.routes.visits import Anybody, ServerParts
+from core.server.service import Service
+from core.server.settings import Name, Scope, unconfined
+from core.server.state.tokens import Rights
+from core.support.errors import NotFound
+from core.support.spelling import did_you_mean
+
+public = APIRouter(tags=["logins"])
+router = APIRouter(tags=["logins"])
+
+
+class Login(Body):
+    """An ID token of a person or a CI job; `renews` is the secret of a person's earlier login."""
+
+    id_token: str = Field(max_length=32_000, repr=False)
+    renews: str = Field("", max_length=200, repr=False)
+
+
+class NewToken(Body):
+    """A token for `seconds`, of at most a year."""
+
+    name: Name
+    seconds: Integer = Field(ge=1, le=logins.MAX_TOKEN_SECONDS)
+    permissions: tuple[Scope, ...] = Field((), max_length=100)
+    administrator: Boolean = False
+
+
+@public.get("/login")
+async def get_login_options(parts: ServerParts) -> LoginOptions:
+    """How people log in."""
+    if (oidc := parts.service.settings.oidc) is None:
+        return LoginOptions(None)
+    authority = await parts.service.call(unconfined, read_authorities, oidc.ca, "the issuer") if oidc.ca else b""
+    return LoginOptions(IdentityProvider(oidc.issuer, oidc.client_id, oidc.scopes, authority.decode()))
+
+
+@public.post("/login")
+async def log_in(parts: ServerParts, login: Login) -> IssuedToken:
+    """Exchange an ID token for a token of this server."""
+    service, settings = parts.service, parts.service.settings
+    claims = await parts.issuers.verify(login.id_token, logins.trusted_issuers(settings))
+    issued = await service.call(logins.log_in, service.state.tokens, settings, claims, login.renews)
+    if not login.renews:
+        await service.call(service.note, issued.token.identity.name, "login", "", f"logged in as {claims['sub']}")
+    return issued
+
+
+@router.get("/identity")
+async def get_identity(visit: Anybody) -> Identity:
+    """Who the caller is, and what it may do."""
+    return visit.caller.identity
+
+
+@router.delete("/identity")
+async def log_out(visit: Anybody) -> Message:
+    """Revoke the caller's own token."""
+    await visit.service.call(visit.service.state.tokens.revoke, visit.caller.token)
+    return Message(f"{visit.caller.name} is logged out")
+
+
+@router.get("/tokens")
+async def list_tokens(visit: Anybody) -> list[Token]:
+    """All tokens and logins."""
+    visit.caller.require_administrator("list tokens")
+    records = await visit.service.call(visit.service.state.tokens.list)
+    return [token_of(record, visit.service.settings) for record in records]
+
+
+@router.post("/tokens", status_code=201)
+async def create_token(visit: Anybody, token: NewToken) -> IssuedToken:
+    """Create a token; its secret is in this answer only."""
+    visit.caller.require_administrator("create tokens")
+    if bool(token.permissions) == token.administrator:
+        raise InvalidRequest("a token has either permissions or is an administrator's")
+    rights = Rights(token.administrator, tuple(scope.permission for scope in token.permissions))
+    return await visit.call(logins.create_token, visit.caller.name, token.name, rights, token.seconds)
+
+
+@router.delete("/tokens/{name}")
+async def revoke_tokens(visit: Anybody, name: Annotated[str, Path(max_length=100)]) -> Message:
+    """Revoke the token with this id, or all tokens and logins of this name; their streams end within seconds."""
+    visit.caller.require_administrator("revoke tokens")
+    return Message(await visit.call(_revoke, visit.caller, name))
+
+
+def _revoke(service: Service, caller: Caller, name: str) -> str:
+    records = service.state.tokens.list()
+    chosen = [record for record in records if name == str(record.id)]
+    chosen = chosen or [record for record in records if record.name in (name, f"api:{name}")]
+    if not chosen:
+        fix = did_you_mean(
+            name, (record.name.removeprefix("api:") for record in records), "`gondolier tokens` lists them"
+        )
+        raise NotFound(f"there is no token {name}", fix=fix)
+    for record in chosen:
+        service.state.tokens.revoke(record.id)
+    message = f"revoked {', '.join(f'{record.id} ({record.name})' for record in chosen)}"
+    service.note(caller.name, "revoke", "", message)
+    return message

@@ -1,0 +1,115 @@
+"""A shell on a machine over a WebSocket.
+
+Binary messages are its input and output. A text from the client is a new size, "COLUMNS ROWS"; the last text from the
+server is the exit status.
+"""
+
+from __future__ import annotations
+
+import re
+from contextlib import suppress
+from typing import TYPE_CHECKING, Annotated
+
+from fastapi import APIRouter, Query, WebSocket, WebSocketDisconnect
+
+from core.api.objects import ClusterRef
+from core.api.team.tasks import Message
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.library import asyncssh
+from core.operations.home import NewEntry
+from core.operations.journaling import recording
+from core.server.proxy.forwarding import refuse_socket
+from core.server.routes.machines import Name
+from core.server.routes.visits import EnvironmentVisit, Member
+from core.server.web.streams import first_of
+from core.support.errors import Trouble
+
+if TYPE_CHECKING:
+    from asyncssh import SSHClientProcess
+
+router = APIRouter()
+checks = APIRouter(tags=["machines"])
+
+_Size = Annotated[int, Query(ge=1, le=10_000)]
+
+
+_PATH = "/environments/{environment}/machines/{machine}/shell"
+
+
+@checks.get(_PATH)
+async def check_shell(visit: Member, machine: Name) -> Message:
+    """Whether the caller can open a shell there; a WebSocket to this path opens it."""
+    await _connection(visit, machine)
+    return Message(f"you may open a shell on {machine}")
+
+
+async def _connection(visit: EnvironmentVisit, machine: str) -> Connection:
+    visit.caller.require("ssh", visit.name)
+    await visit.service.call(visit.backend.records.require_writable, visit.name)
+    return await visit.parts.access.machine(ClusterRef(visit.name, ""), machine)
+
+
+@router.websocket(_PATH)
+async def open_shell(
+    visit: Member,
+    socket: WebSocket,
+    *,
+    machine: Name,
+    terminal: Annotated[str, Query(pattern=r"^[\w.+-]{1,50}$")] = "xterm",
+    columns: _Size = 80,
+    rows: _Size = 24,
+) -> None:
+    entry = NewEntry("ssh", visit.name, subject=machine)
+    try:
+        async with visit.parts.streams.guard(visit.caller, visit.name), recording(visit.backend.journal, entry):
+            connection = await _connection(visit, machine)
+            async with visit.parts.worker.enter(lambda: connection.terminal(terminal, columns, rows)) as process:
+                await socket.accept()
+                with suppress(WebSocketDisconnect):
+                    shell = visit.parts.worker.host(_Shell(process))
+                    await first_of(_to_machine(socket, shell), _to_client(shell, socket))
+    except Trouble as trouble:
+        await refuse_socket(socket, trouble)
+
+
+class _Shell:
+    """A process on a machine, as calls for the loop of its connection."""
+
+    def __init__(self, process: SSHClientProcess[bytes]) -> None:
+        self._process = process
+
+    async def read(self) -> bytes:
+        """The next output, nothing at its end."""
+        with suppress(asyncssh.Error, OSError):
+            return await self._process.stdout.read(65536)
+        return b""
+
+    async def write(self, content: bytes) -> None:
+        with suppress(asyncssh.Error, OSError):
+            self._process.stdin.write(content)
+            await self._process.stdin.drain()
+
+    async def resize(self, columns: int, rows: int) -> None:
+        with suppress(OSError):
+            self._process.change_terminal_size(columns, rows)
+
+    async def status(self) -> int:
+        """255 for a lost connection, as in ssh."""
+        await self._process.wait_closed()
+        status = self._process.exit_status
+        return 255 if status is None or status < 0 else status
+
+
+async def _to_machine(socket: WebSocket, shell: _Shell) -> None:
+    while (message := await socket.receive())["type"] == "websocket.receive":
+        if size := re.fullmatch(r"([0-9]{1,4}) ([0-9]{1,4})", message.get("text") or ""):
+            await shell.resize(int(size[1]), int(size[2]))
+        else:
+            await shell.write(message.get("bytes") or b"")
+
+
+async def _to_client(shell: _Shell, socket: WebSocket) -> None:
+    while output := await shell.read():
+        await socket.send_bytes(output)
+    await socket.send_text(str(await shell.status()))
+    await socket.close()

@@ -1,0 +1,141 @@
+"""Tasks and runs: the queue, reports, the history, and the live run."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncGenerator
+from contextlib import aclosing
+from typing import Annotated, Literal
+
+from fastapi import APIRouter, Header, Path, Response
+
+from core.api.home.runs import RunRecord
+from core.api.status import DeploymentStatus, ReportLine
+from core.api.team.tasks import ACTIVE, Message, Task
+from core.engine.events import EventsMissed, encode
+from core.engine.run_socket import follow
+from core.server.routes.visits import Member, NamedVisit, Number, Stranger, Viewer
+from core.server.state.tasks import TaskRecord
+from core.server.tasks.endings import cancel
+from core.server.tasks.reports import ReportReader, task_directory
+from core.server.web.events import EventStream, described, event
+from core.support.errors import NotFound
+
+router = APIRouter(tags=["runs"])
+
+_POLL_SECONDS = 0.05
+
+_RESUMING = "The id of the last event that was received; the stream goes on after it."
+
+
+async def find_task(visit: NamedVisit, number: int) -> TaskRecord:
+    """A task of the environment, if the caller may view that or owns the task."""
+    record = await visit.service.call(visit.service.state.tasks.get, number)
+    is_here = record is not None and record.task.environment == visit.name
+    if (
+        record is None
+        or not is_here
+        or not (visit.caller.may("view", visit.name) or record.task.owner == visit.caller.name)
+    ):
+        raise NotFound(
+            f"there is no task {number} of environment {visit.name}", fix=f"`gondolier tasks {visit.name}` lists them"
+        )
+    return record
+
+
+@router.get("/environments/{environment}/tasks")
+async def list_tasks(visit: Viewer) -> list[Task]:
+    """The newest 200 tasks, newest first."""
+    return [record.task for record in await visit.service.call(visit.service.state.tasks.list, visit.name)]
+
+
+@router.get("/environments/{environment}/tasks/{task}")
+async def get_task(visit: Stranger, task: Number) -> Task:
+    """A task; it outlives its environment, and its owner may always read it."""
+    return (await find_task(visit, task)).task
+
+
+@router.delete("/environments/{environment}/tasks/{task}")
+async def cancel_task(visit: Stranger, task: Number) -> Task:
+    """Take a task out of the queue, or stop its run: gracefully, and the second time at once."""
+    if (await find_task(visit, task)).task.owner != visit.caller.name:
+        visit.caller.require("cancel", visit.name)
+    return await visit.call(cancel, task, visit.caller.name)
+
+
+@router.get(
+    "/environments/{environment}/tasks/{task}/report",
+    **described("`line` with a ReportLine, whose id is the event's, and at last `end` with the Task"),
+)
+async def follow_task(
+    visit: Stranger, task: Number, last_event_id: Annotated[int, Header(ge=0, description=_RESUMING)] = 0
+) -> Response:
+    """The report of a task from its first line to its end; no line is lost or repeated when it is resumed."""
+    await find_task(visit, task)
+    return EventStream(visit.parts.streams, visit.caller, visit.name, _report(visit, task, last_event_id))
+
+
+async def _report(visit: NamedVisit, number: int, after: int) -> AsyncGenerator[bytes]:
+    service, reader = visit.service, ReportReader(task_directory(visit.service, number))
+    while True:
+        # The task first: once it has ended, its report is complete.
+        record, lines = await service.call(lambda: (service.state.tasks.get(number), reader.read()))
+        if lines:
+            yield b"".join(event("line", line, position) for position, line in lines if position > after)
+        elif record is not None and record.task.state in ACTIVE:
+            await asyncio.sleep(_POLL_SECONDS)
+        else:
+            yield event("end", record and record.task)
+            return
+
+
+@router.get("/environments/{environment}/runs")
+async def list_runs(visit: Viewer) -> list[DeploymentStatus]:
+    """The history of runs, newest first."""
+    return await visit.backend.runs.list(visit.name)
+
+
+@router.get("/environments/{environment}/runs/{run}")
+async def get_run(visit: Viewer, run: Number) -> RunRecord:
+    """A run with its document, steps and report."""
+    return await visit.backend.runs.record(visit.name, run)
+
+
+@router.get("/environments/{environment}/components/{component}/report")
+async def list_component_lines(visit: Viewer, component: Annotated[str, Path(max_length=100)]) -> list[ReportLine]:
+    """The newest report lines about a component from all runs, oldest first."""
+    return list(await visit.backend.runs.component_lines(visit.name, component))
+
+
+@router.get("/environments/{environment}/live-run", **described("`run` with an event of the engine, and at last `end`"))
+async def follow_live_run(
+    visit: Viewer,
+    last_event_id: Annotated[str, Header(pattern=r"^([0-9]{1,15}-[0-9]{1,15})?$", description=_RESUMING)] = "",
+) -> Response:
+    """The steps of the live run as they start and end, from its beginning; only `end` if there is none."""
+    return EventStream(visit.parts.streams, visit.caller, visit.name, _run_events(visit, last_event_id))
+
+
+async def _run_events(visit: NamedVisit, last: str) -> AsyncGenerator[bytes]:
+    """An id is the run's number and the event's position in it."""
+    latest = await visit.service.call(visit.service.store.deployments.latest, visit.name)
+    run, after = map(int, last.split("-")) if last else (latest.number if latest else 0, 0)
+    if latest is not None and latest.number == run:
+        position = 0
+        async with aclosing(follow(visit.service.home, visit.name)) as events:
+            async for happened in events:
+                position += happened.count if isinstance(happened, EventsMissed) else 1
+                if position > after:
+                    yield event("run", encode(happened), f"{run}-{position}")
+    yield event("end", None)
+
+
+@router.post("/environments/{environment}/live-run/{control}")
+async def control_live_run(visit: Member, control: Literal["cancel", "pause", "resume"]) -> Message:
+    """Cancel the live run, let it start no further steps, or let it go on."""
+    visit.caller.require("cancel", visit.name)
+    runs = visit.backend.runs
+    await {"cancel": runs.cancel, "pause": runs.pause, "resume": runs.resume}[control](visit.name)
+    text = f"the run was {'cancelled' if control == 'cancel' else f'{control}d'}"
+    await visit.service.call(visit.service.note, visit.caller.name, control, visit.name, text)
+    return Message(text)

@@ -1,0 +1,125 @@
+"""Starts a server on the home."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import os
+import socket
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager
+
+import uvicorn
+
+from core.backend.worker import Worker
+from core.server import limits
+from core.server.app import create_app
+from core.server.first_token import URL, login_command
+from core.server.parts import Parts
+from core.server.service import Service
+from core.server.tls import Certificate
+from core.store.keys import write_private
+from core.store.surroundings import Closed, default_surroundings
+from core.support.errors import Refusal
+from core.support.file_lock import try_lock
+
+_SHUTDOWN_SECONDS = 5
+_KEEP_ALIVE_SECONDS = 100
+"""Longer than clients keep an idle connection (Go: 90 s), so that none sends a request on one that is being closed."""
+
+
+class _Server(uvicorn.Server):
+    """Ends the open streams when it stops, for which uvicorn would wait."""
+
+    parts: Parts
+
+    async def shutdown(self, sockets: list[socket.socket] | None = None) -> None:
+        self.parts.streams.end_all()
+        await super().shutdown(sockets)
+
+
+def run_server(host: str, port: int, tell: Callable[[str], None]) -> None:
+    """Serve until SIGINT or SIGTERM; `tell` gets the lines for the administrator.
+
+    Raises:
+        Refusal: another server has the home, the address cannot be used, or the settings have a mistake.
+    """
+    logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(message)s")
+    for library in ("uvicorn", "asyncssh", "keystoneauth", "openstack"):
+        logging.getLogger(library).setLevel(logging.WARNING)
+    worker = Worker()
+    with closing(Service(worker)) as service, _only_server(service), _listen(host, port) as listener:
+        service.state.secrets.prepare()
+        certificate = Certificate(service.state.directory, service.settings, () if _is_wildcard(host) else (host,))
+        url = _url(host, listener.getsockname()[1])
+        write_private(service.state.directory / URL, url.encode())
+        for line in _greeting(service, url):
+            tell(line)
+        with default_surroundings(Closed()):
+            asyncio.run(_serve(service, worker, certificate, listener))
+
+
+async def _serve(service: Service, worker: Worker, certificate: Certificate, listener: socket.socket) -> None:
+    parts = Parts(service, worker)
+    config = uvicorn.Config(
+        create_app(parts),
+        http="httptools",
+        # The library `websockets` refuses the slash in kubectl's "SPDY/3.1+portforward.k8s.io".
+        ws="wsproto",
+        ws_per_message_deflate=False,
+        ws_max_size=limits.CLUSTER_BYTES,
+        lifespan="off",
+        log_config=None,
+        access_log=False,
+        proxy_headers=False,
+        server_header=False,
+        timeout_keep_alive=_KEEP_ALIVE_SECONDS,
+        timeout_graceful_shutdown=_SHUTDOWN_SECONDS,
+        ssl_context_factory=lambda *_: certificate.context,
+    )
+    server = _Server(config)
+    server.parts = parts
+    working = asyncio.create_task(parts.work(certificate))
+    try:
+        await server.serve([listener])
+    finally:
+        working.cancel()
+        await parts.close()
+
+
+@contextmanager
+def _only_server(service: Service) -> Iterator[None]:
+    with (service.state.directory / "lock").open("ab") as file:
+        if not try_lock(file.fileno()):
+            raise Refusal("another server is running on this home", where=str(service.home))
+        yield
+
+
+def _listen(host: str, port: int) -> socket.socket:
+    try:
+        family = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)[0][0]
+        return socket.create_server((host, port), family=family, backlog=1024)
+    except OSError as error:
+        reason = os.strerror(error.errno) if error.errno and error.errno > 0 else error.strerror
+        raise Refusal(f"cannot listen there: {reason}", where=f"{host}:{port}", fix="choose another --listen") from None
+
+
+def _is_wildcard(host: str) -> bool:
+    return host in ("0.0.0.0", "::")
+
+
+def _url(host: str, port: int) -> str:
+    name = socket.gethostname() if _is_wildcard(host) else f"[{host}]" if ":" in host else host
+    return f"https://{name}:{port}"
+
+
+def _greeting(service: Service, url: str) -> Iterator[str]:
+    """No token is printed: this output often goes to a log."""
+    settings = service.settings
+    yield f"Serving {service.home} at {url}; the API is described at {url}/docs"
+    if settings.oidc is not None and settings.administrators:
+        yield f"Members of {', '.join(settings.administrators)} are administrators: {login_command(service)}"
+    else:
+        yield "For the first administrator, run this here as the same user: gondolier server token NAME"
+    if settings.backup is None:
+        yield f"warning: no backups are written – set `server.backup` in {service.settings_file.path}"

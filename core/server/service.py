@@ -1,0 +1,115 @@
+"""What all parts of a server share, and each of its task processes has again."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+from typing import TypeVar
+
+from core.api.team.errors import Failure
+from core.backend import Backend
+from core.backend.journal import Journal
+from core.backend.worker import Worker
+from core.server.access.callers import SERVER, Caller, caller_of
+from core.server.access.confinement import Confinement
+from core.server.settings import ServerSettings, SettingsFile
+from core.server.state.orders import Work
+from core.server.state.state import State
+from core.store.drafts import Draft
+from core.store.environments import EnvironmentRecord
+from core.store.settings import settings_file
+from core.store.store import Store
+from core.store.surroundings import choose_surroundings
+from core.support.errors import NotFound
+from core.support.spelling import did_you_mean
+
+T = TypeVar("T")
+
+SECRETS_KEY = "server-secrets.key"
+"""Beside the settings, so that a copy of the home does not have it."""
+
+
+class Service:
+    """The home, the server's state and its settings. With a `worker`, backends do not block the caller's loop.
+
+    Its other methods block; `call` runs one in a thread.
+    """
+
+    def __init__(self, worker: Worker | None = None) -> None:
+        self.settings_file = SettingsFile(settings_file())
+        self.store = Store(caller=SERVER)
+        self.state = State(self.store.home, settings_file().with_name(SECRETS_KEY))
+        self.worker = worker
+
+    @property
+    def home(self) -> Path:
+        return self.store.home
+
+    @property
+    def settings(self) -> ServerSettings:
+        return self.settings_file.current
+
+    async def call(self, function: Callable[..., T], *arguments: object) -> T:
+        return await asyncio.to_thread(function, *arguments)
+
+    def backend(self, name: str, work: Work | None = None) -> Backend:
+        """A backend that acts in a caller's name; for some `work`, it deploys that document instead of the draft."""
+        backend = Backend(self.store.for_caller(name), worker=self.worker)
+        if work is not None:
+            backend.records.draft_to_deploy = partial(self._draft_of, name, work)
+        return backend
+
+    def _draft_of(self, author: str, work: Work, environment: str) -> Draft | None:
+        """The author's own draft if it is this document, because a deployment then removes it."""
+        if work.document is None:
+            return None
+        own = self.store.drafts.of(environment, author)
+        if own is not None and own.document == work.document:
+            return replace(own, base=work.base)
+        return Draft(0, environment, work.document, work.base, author, 0.0)
+
+    def confinement(self, environment: str) -> Confinement:
+        return Confinement(environment, self.settings_file, partial(self._secret, environment))
+
+    def enter(self, environment: str) -> None:
+        """Let the current task reach what this environment's documents may; it does not block."""
+        choose_surroundings(self.confinement(environment))
+
+    def _secret(self, environment: str, name: str) -> bytes | None:
+        record = self.store.environments.get(environment)
+        return self.state.secrets.read(record.id, name) if record else None
+
+    def caller(self, secret: str) -> Caller:
+        """Raises `LoginRequired` unless the token is valid."""
+        return caller_of(self.state.tokens.find(secret), self.settings)
+
+    def visible(self, caller: Caller) -> list[str]:
+        """The environments that a caller may view."""
+        return [record.name for record in self.store.environments.list() if caller.may("view", record.name)]
+
+    def environment(self, caller: Caller, name: str) -> EnvironmentRecord:
+        """Raises `NotFound` alike for a missing environment and for one that is none of the caller's business."""
+        record = self.store.environments.get(name) if caller.knows(name) else None
+        if record is None:
+            fix = did_you_mean(name, self.visible(caller), "`gondolier environments` lists those that you may view")
+            raise NotFound(f"there is no environment {name}", fix=fix)
+        return record
+
+    def note(self, name: str, action: str, environment: str, text: str = "", failure: Failure | None = None) -> None:
+        """Write an entry to the journal."""
+        journal = Journal(self.store.for_caller(name))
+        with journal.entry(action, environment=environment, subject=environment or "server") as entry:
+            entry.text = text
+            entry.errors += [failure.message] if failure else []
+
+    def announce(self, event: str, environment: str, text: str, **details: object) -> None:
+        """Post an event to the webhook, if there is one."""
+        if self.settings.webhook is not None:
+            self.state.events.add(event, environment, text, **details)
+
+    def close(self) -> None:
+        self.state.close()
+        self.store.close()

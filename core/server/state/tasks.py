@@ -1,0 +1,89 @@
+"""Tasks, by the name of their environment, which they may outlive."""
+
+from __future__ import annotations
+
+import builtins
+import sqlite3
+import time
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+
+import msgspec
+
+from core.api.team.tasks import Task
+from core.server.state.orders import Order
+from core.store.database import Database
+from core.support.processes import Process
+
+KEPT_SECONDS = 90 * 86400
+
+
+@dataclass(frozen=True, slots=True)
+class TaskRecord:
+    """A task with what only the server needs of it.
+
+    `token` is its owner's, None for the server's own. `origin` is the id of the environment that it was meant for, and
+    `request` the digest of the request that has an idempotency key. `runs_before` is the number of the environment's
+    last run when it was first started, and `attempts` counts its processes.
+    """
+
+    task: Task
+    order: Order
+    token: int | None = None
+    origin: str = ""
+    request: str = ""
+    process: Process | None = None
+    runs_before: int = 0
+    attempts: int = 0
+
+
+class Tasks:
+    """The table of tasks."""
+
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    def add(self, record: TaskRecord, key: str | None = None) -> TaskRecord:
+        task = record.task
+        row = (task.environment, task.state, task.created, task.owner, key, msgspec.json.encode(record).decode())
+        with self._database.transaction() as connection:
+            number = connection.execute("INSERT INTO tasks VALUES (NULL, ?, ?, ?, ?, ?, ?)", row).lastrowid
+        return replace(record, task=replace(task, id=number or 0))
+
+    def change(self, number: int, changed: Callable[[TaskRecord], TaskRecord]) -> TaskRecord:
+        """Read, change and write a task in one transaction; the server and the task's process both do that."""
+        with self._database.transaction() as connection:
+            record = changed(self._select("id = ?", number)[0])
+            row = (record.task.state, msgspec.json.encode(record).decode(), number)
+            connection.execute("UPDATE tasks SET state = ?, record = ? WHERE id = ?", row)
+        return record
+
+    def get(self, number: int) -> TaskRecord | None:
+        return next(iter(self._select("id = ?", number)), None)
+
+    def with_key(self, owner: str, key: str) -> TaskRecord | None:
+        return next(iter(self._select("owner = ? AND key = ?", owner, key)), None)
+
+    def list(self, environment: str, most: int = 200) -> builtins.list[TaskRecord]:
+        """The newest tasks of an environment, newest first."""
+        return self._select("environment = ? ORDER BY id DESC LIMIT ?", environment, most)
+
+    def active(self) -> builtins.list[TaskRecord]:
+        """The tasks that wait or run, oldest first."""
+        return self._select("state IN ('queued', 'running') ORDER BY id")
+
+    def prune(self) -> builtins.list[int]:
+        """Delete old tasks; returns their ids."""
+        old = self._select("created < ? AND state NOT IN ('queued', 'running')", time.time() - KEPT_SECONDS)
+        numbers = [record.task.id for record in old]
+        with self._database.transaction() as connection:
+            connection.executemany("DELETE FROM tasks WHERE id = ?", zip(numbers))
+        return numbers
+
+    def _select(self, condition: str, *values: object) -> builtins.list[TaskRecord]:
+        return [_record(row) for row in self._database.rows(f"SELECT id, record FROM tasks WHERE {condition}", values)]
+
+
+def _record(row: sqlite3.Row) -> TaskRecord:
+    record = msgspec.json.decode(row["record"], type=TaskRecord)
+    return replace(record, task=replace(record.task, id=row["id"]))

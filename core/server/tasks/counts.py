@@ -1,0 +1,105 @@
+"""The counts of workers, gateways and replicas: setting one, and keeping it when the same file is applied again."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
+from dataclasses import dataclass
+
+from core.catalogue import with_known_replicas
+from core.environment.runs import SCALINGS
+from core.model.environment import Environment
+from core.model.scaling import ScalingLimit, with_group_like, with_replicas
+from core.store.documents import parse_stored
+from core.store.store import Store
+from core.support.errors import NotFound, Refusal, Trouble
+from core.support.spelling import name_advice
+
+_STEPS = {"workers": "scale-workers", "gateways": "scale-gateways", "replicas": "scale-pod"}
+
+
+@dataclass(frozen=True, slots=True)
+class Counted:
+    """The "workers", "gateways" or "replicas" of "COMPONENT" or "CLUSTER/POOL"."""
+
+    what: str
+    target: str
+
+
+def counts_of(document: Environment) -> dict[Counted, int]:
+    """All counts that an action can change."""
+    return dict(_counts(document))
+
+
+def _counts(document: Environment) -> Iterator[tuple[Counted, int]]:
+    for cluster in document.clusters():
+        yield Counted("workers", cluster.name), cluster.workers.count
+        yield Counted("gateways", cluster.name), cluster.gateways.count
+        yield from ((Counted("workers", f"{cluster.name}/{pool.name}"), pool.count) for pool in cluster.pools)
+    for pod in map(with_known_replicas, document.pods()):
+        if isinstance(pod.replicas, int) and pod.replicas:
+            yield Counted("replicas", pod.name), pod.replicas
+
+
+def scaling_to(deployed: Environment, action: str, target: str, count: int) -> tuple[str, int]:
+    """The scaling that one of `COUNT_ACTIONS` amounts to, and how many times.
+
+    Raises:
+        NotFound: the target has no such count. Refusal: the document does not allow it.
+    """
+    wanted, counts = Counted(action.removeprefix("set-"), target), counts_of(deployed)
+    if wanted not in counts:
+        fix = name_advice(target, (counted.target for counted in counts if counted.what == wanted.what), "possible")
+        raise NotFound(f"{target} has no count of {wanted.what} to set", where=deployed.name, fix=fix)
+    scaling, times = f"{_STEPS[wanted.what]}-{'up' if count > counts[wanted] else 'down'}", abs(count - counts[wanted])
+    try:
+        for _ in range(times):
+            deployed = SCALINGS[scaling](deployed, target)
+    except ScalingLimit as limit:
+        raise Refusal(str(limit), where=deployed.name) from None
+    return scaling, times
+
+
+def keep_counts(store: Store, deployed: Environment, document: Environment) -> tuple[Environment, list[str]]:
+    """The document with the deployed value of each count that it has not changed, and a warning for each."""
+    present, wanted, warnings = counts_of(deployed), counts_of(document), []
+    differing = [counted for counted in wanted if present.get(counted, wanted[counted]) != wanted[counted]]
+    for counted, declared in _last_declared(store, deployed.name, differing).items():
+        if declared == wanted[counted]:
+            # A lower maximum in the document is a change of its own.
+            with suppress(ScalingLimit):
+                document = _with_count(document, deployed, counted, present[counted])
+                warnings.append(
+                    f"{counted.target} keeps the {present[counted]} {counted.what} that it was scaled to – "
+                    f"the document's {declared} counts again once you change it, or scale back"
+                )
+    return document, warnings
+
+
+def _with_count(document: Environment, deployed: Environment, counted: Counted, count: int) -> Environment:
+    if counted.what == "replicas":
+        return with_replicas(document, counted.target, count)
+    cluster, _, pool = counted.target.partition("/")
+    return with_group_like(document, deployed, cluster, "gateway" if counted.what == "gateways" else "worker", pool)
+
+
+def _last_declared(store: Store, environment: str, wanted: Iterable[Counted]) -> dict[Counted, int]:
+    """For each count, the value that the last run other than a scaling has changed it to."""
+    declared, previous = dict[Counted, int](), dict[Counted, int]()
+    for action, counts in _history(store, environment) if wanted else ():
+        if action not in SCALINGS:
+            changed = (counted for counted in wanted if counted in counts and counts[counted] != previous.get(counted))
+            declared |= {counted: counts[counted] for counted in changed}
+        previous = dict(counts)
+    return declared
+
+
+def _history(store: Store, environment: str) -> Iterator[tuple[str, Mapping[Counted, int]]]:
+    """The runs with their counts, oldest first; one whose document this version cannot read has none."""
+    by_text: dict[str, dict[Counted, int]] = {}
+    for run in reversed(store.deployments.list(environment)):
+        if run.document not in by_text:
+            by_text[run.document] = {}
+            with suppress(Trouble):
+                by_text[run.document] = counts_of(parse_stored(run.document, environment))
+        yield run.action, by_text[run.document]

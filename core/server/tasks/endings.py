@@ -1,0 +1,102 @@
+"""How a task ends: with an outcome, by a cancellation, or because its process has died."""
+
+from __future__ import annotations
+
+import os
+import signal
+import time
+from contextlib import suppress
+from dataclasses import replace
+
+from msgspec.structs import replace as changed
+
+from core.api.team.access import COUNT_ACTIONS
+from core.api.team.errors import Failure
+from core.api.team.tasks import ACTIVE, Task, TaskState
+from core.engine.lock import mark_interrupted
+from core.environment.runs import SCALINGS
+from core.server.service import Service
+from core.server.state import orders
+from core.server.state.orders import Order, Work
+from core.server.state.tasks import TaskRecord
+from core.server.tasks.reports import ReportWriter, task_directory
+from core.store.deployments import Deployment
+from core.support.errors import Refusal
+
+ATTEMPTS = 3
+
+_REPEATABLE = (orders.DESTROY, orders.ROTATE, orders.MAINTAIN)
+"""The work whose repetition completes it, and does nothing twice that would harm."""
+
+
+def finish(
+    service: Service,
+    number: int,
+    state: TaskState,
+    message: str,
+    *,
+    simulated: bool = False,
+    failure: Failure | None = None,
+) -> Task:
+    """Store the end of a task unless it has one, and announce it in the same transaction."""
+
+    def ended(record: TaskRecord) -> TaskRecord:
+        if record.task.state not in ACTIVE:
+            return record
+        task = replace(
+            record.task, state=state, ended=time.time(), message=message, simulated=simulated, failure=failure
+        )
+        subject = f"{task.action} {task.target}".strip()
+        text = f"{task.environment}: {subject} by {task.owner} {state}: {message}"
+        service.announce("task", task.environment, text, task=task)
+        return replace(record, task=task, order=changed(record.order, passphrase=b""), process=None)
+
+    return service.state.tasks.change(number, ended).task
+
+
+def cancel(service: Service, number: int, name: str) -> Task:
+    """Take a task out of the queue, or stop its run as Ctrl-C does: gracefully, and the second time at once."""
+    with service.state.transaction():
+        record = service.state.tasks.get(number)
+        if record is None or record.task.state not in ACTIVE:
+            raise Refusal(f"task {number} has ended")
+        task = record.task if record.process else finish(service, number, "cancelled", f"cancelled by {name}")
+    if record.process and record.process.is_running:
+        with suppress(ProcessLookupError):
+            os.kill(record.process.pid, signal.SIGTERM)
+    service.note(name, "cancel", task.environment, f"task {number} of {task.owner} was cancelled")
+    return task
+
+
+def run_of(service: Service, record: TaskRecord) -> Deployment | None:
+    """The newest run of a task that was started, if it has recorded one."""
+    latest = service.store.deployments.latest(record.task.environment)
+    return latest if latest and latest.number > record.runs_before and latest.owner == record.task.owner else None
+
+
+def settle(service: Service, number: int) -> None:
+    """Queue a task again whose process has died, so that it goes on; or end it, if that is not safe."""
+    record = service.state.tasks.get(number)
+    if record is None or record.task.state != "running":
+        return
+    mark_interrupted(service.store, record.task.environment)
+    run = run_of(service, record)
+    order = record.order if run is None else _continuation(record.order)
+    if record.order.work.action == orders.DESTROY and service.store.environments.get(record.task.environment) is None:
+        finish(service, number, "succeeded", f"environment {record.task.environment} was removed")
+    elif order is None or record.attempts >= ATTEMPTS:
+        finish(
+            service, number, "interrupted", "its process ended before it was finished: check the result, then repeat it"
+        )
+    else:
+        ReportWriter(task_directory(service, number)).report("its process has ended; the task goes on", "warning")
+        queued = replace(record, task=replace(record.task, state="queued"), order=order, process=None)
+        service.state.tasks.change(number, lambda _: queued)
+
+
+def _continuation(order: Order) -> Order | None:
+    """A run begins by storing its document, so a deployment of that completes it; to scale again would add twice."""
+    work = order.work
+    if work.action in (orders.DEPLOY, *SCALINGS, *COUNT_ACTIONS):
+        return changed(order, work=Work(action=orders.DEPLOY, take_over=work.take_over, only=work.only), plan=None)
+    return order if work.action in _REPEATABLE else None

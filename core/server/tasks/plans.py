@@ -1,0 +1,151 @@
+"""Makes plans and stores them, and says when one is stale or needs a second person."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+
+from core.api.home.plans import Plan
+from core.api.home.runs import PlanStep
+from core.api.team.access import COUNT_ACTIONS
+from core.api.team.errors import NotAllowed
+from core.api.team.tasks import StoredPlan
+from core.backend import Backend
+from core.engine.consent import unique_losses
+from core.server.access.callers import Caller, matches
+from core.server.service import Service
+from core.server.state.orders import DEPLOY, Work
+from core.server.state.plans import Basis, PlanRecord
+from core.server.tasks.counts import scaling_to
+from core.server.tasks.documents import names_in, source_of
+from core.store.documents import parse_stored
+from core.store.environments import EnvironmentRecord
+from core.support.errors import NotFound, Refusal
+
+
+async def probe(service: Service, backend: Backend, environment: str, work: Work) -> Plan:
+    """The plan of a deployment or an action, from a backend that was made for this work."""
+    if work.action == DEPLOY:
+        return await backend.plans.deployment(environment, work.take_over, work.only)
+    if work.action not in COUNT_ACTIONS:
+        return await backend.plans.action(environment, work.target, work.action)
+    deployed = await service.call(backend.records.deployed, environment)
+    action, times = await service.call(scaling_to, deployed, work.action, work.target, work.count)
+    if not times:
+        return Plan((), deployed.provider.SIMULATED)
+    return await backend.plans.action(environment, work.target, action, times=times)
+
+
+async def make_plan(
+    service: Service, author: str, environment: str, work: Work, *, source: str = "", warnings: Sequence[str] = ()
+) -> PlanRecord:
+    """Probe and store a plan. What it is based on is read first, so that a change meanwhile makes it stale."""
+    record = await service.call(service.store.environments.require, environment)
+    basis = await service.call(basis_of, service, record, work, source)
+    plan = await probe(service, service.backend(author, work), environment, work)
+    losses = unique_losses(loss for step in plan.steps for loss in step.losses)
+    stored = replace(new_plan(author, record, work, plan), losses=tuple(losses), warnings=tuple(warnings))
+    return await service.call(store_plan, service, record, stored, basis)
+
+
+def basis_of(service: Service, record: EnvironmentRecord, work: Work, source: str = "") -> Basis:
+    secrets = service.state.secrets.revision(record.id, names_in(work.document or record.document, record.name))
+    return Basis(work, source or source_of(work.document), secrets)
+
+
+def new_plan(author: str, record: EnvironmentRecord, work: Work, plan: Plan) -> StoredPlan:
+    version = record.version if work.document is None else work.base
+    return StoredPlan(
+        0, record.name, work.action, work.target, author, time.time(), version, plan.steps, (), plan.simulated
+    )
+
+
+def store_plan(service: Service, record: EnvironmentRecord, plan: StoredPlan, basis: Basis) -> PlanRecord:
+    """Old plans go, and with them the files that only their documents had."""
+    if record.protected and ends_protection(basis.work, record.name):
+        plan = replace(plan, warnings=(*plan.warnings, f"it ends the protection of {record.name}"))
+    for document in service.state.plans.prune(record.id):
+        if document != basis.work.document:
+            service.store.attachments.release(record.name, document)
+    return service.state.plans.add(record.id, plan, basis)
+
+
+def find_plan(service: Service, record: EnvironmentRecord, number: int) -> PlanRecord:
+    if (stored := service.state.plans.get(record.id, number)) is None:
+        fix = f"`gondolier plans {record.name}` lists them"
+        raise NotFound(f"there is no plan {number} of environment {record.name}", fix=fix)
+    return stored
+
+
+def plan_of_source(service: Service, record: EnvironmentRecord, source: str) -> PlanRecord:
+    """The newest plan of a document; of those that are still valid, an approved one first."""
+    plans = [stored for stored in service.state.plans.list(record.id) if stored.basis.source == source]
+    if not plans:
+        raise Refusal("this document has no plan", where=record.name, fix=f"`gondolier plan {record.name} -f FILE`")
+    valid = [stored for stored in plans if not staleness(service, record, stored)]
+    chosen = next((stored for stored in valid if stored.plan.approved_by), (valid or plans)[0])
+    return find_plan(service, record, chosen.plan.id)
+
+
+def described(service: Service, record: EnvironmentRecord, stored: PlanRecord) -> StoredPlan:
+    """The plan with what holds for it now."""
+    is_risky = bool(stored.plan.losses) or ends_protection(stored.basis.work, record.name)
+    needs_approval = is_risky and asks_approval(service, record)
+    return replace(stored.plan, needs_approval=needs_approval, stale=staleness(service, record, stored))
+
+
+def staleness(service: Service, record: EnvironmentRecord, stored: PlanRecord) -> str:
+    """Why the records say that a plan can no longer be deployed; "" if they do not."""
+    if stored.task is not None:
+        return f"task {stored.task} has used it"
+    if stored.plan.version != record.version:
+        return f"it is based on version {stored.plan.version}, and the environment is at version {record.version}"
+    if basis_of(service, record, stored.basis.work).secrets != stored.basis.secrets:
+        return "one of its secrets was replaced"
+    return ""
+
+
+def stale(plan: StoredPlan, reason: str) -> Refusal:
+    return Refusal(f"plan {plan.id} is stale: {reason}", where=plan.environment, fix="make a new plan")
+
+
+def further_changes(plan: StoredPlan, present: Plan) -> str:
+    """The changes that the machines need now and the plan lacks, as a reason; fewer changes do no harm."""
+    further = sorted(_changes(present.steps) - _changes(plan.steps))
+    others = f" and {len(further) - 3} more" if further[3:] else ""
+    return f"it lacks what is needed now: {'; '.join(further[:3])}{others}" if further else ""
+
+
+def _changes(steps: Iterable[PlanStep]) -> set[str]:
+    """Waiting changes nothing, and comes and goes with every pod that restarts."""
+    changes = set()
+    for step in steps:
+        changes |= {
+            f"{step.target}: {change.action} {change.subject}" for change in step.changes if change.action != "wait"
+        }
+        changes |= {f"the loss of {loss.name}" for loss in step.losses}
+    return changes
+
+
+def asks_approval(service: Service, record: EnvironmentRecord) -> bool:
+    return record.protected and matches(service.settings.approval, record.name)
+
+
+def ends_protection(work: Work, environment: str) -> bool:
+    """This needs approval too, or the next deployment could lose anything without it."""
+    return work.document is not None and parse_stored(work.document, environment).protected is False
+
+
+def approve(service: Service, caller: Caller, record: EnvironmentRecord, number: int) -> StoredPlan:
+    """Raises `Refusal` unless the caller is a second person, and the plan is valid."""
+    plan = described(service, record, find_plan(service, record, number))
+    if caller.identity.kind == "job" or caller.name == plan.author:
+        raise NotAllowed(f"plan {number} needs the approval of a person other than {plan.author}", where=record.name)
+    if plan.stale:
+        raise stale(plan, plan.stale)
+    if not plan.needs_approval:
+        raise Refusal(f"plan {number} needs no approval", where=record.name)
+    service.state.plans.approve(number, caller.name)
+    service.note(caller.name, "approve", record.name, f"plan {number} of {plan.author} was approved")
+    return replace(plan, approved_by=caller.name)

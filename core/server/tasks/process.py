@@ -1,0 +1,125 @@
+"""The process of one task: `python -m core.server.tasks.process ID`."""
+
+from __future__ import annotations
+
+import asyncio
+import signal
+import sys
+import time
+import traceback
+from contextlib import closing
+from dataclasses import replace
+from typing import cast
+
+from core.api.home.foreground import Outcome
+from core.api.team.errors import LoginRequired, failure_of
+from core.api.team.tasks import TaskState
+from core.engine.plan import describe_error
+from core.model.problem import DocumentError
+from core.server.access.callers import Caller, identity_of
+from core.server.service import Service
+from core.server.state.tasks import TaskRecord
+from core.server.tasks.admission import require_permission
+from core.server.tasks.endings import finish, run_of
+from core.server.tasks.execution import Execution
+from core.server.tasks.reports import LOG, ReportWriter, task_directory
+from core.store.surroundings import default_surroundings
+from core.support.errors import NotFound, Refusal, Trouble
+from core.support.gc_tuning import tune_garbage_collection
+from core.support.processes import this_process
+from core.support.redact import redact
+
+
+class TaskProcess:
+    """Takes a task from the queue, does it and stores its end; SIGTERM cancels it."""
+
+    def __init__(self, service: Service, number: int) -> None:
+        self._service, self._number = service, number
+        self._signals = asyncio.Queue[None]()
+        self._run: int | None = None
+
+    async def run(self) -> None:
+        asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, self._signals.put_nowait, None)
+        record = self._service.state.tasks.change(self._number, self._claimed)
+        if record.process == this_process():
+            with default_surroundings(self._service.confinement(record.task.environment)):
+                await self._attempt(record)
+
+    def _claimed(self, record: TaskRecord) -> TaskRecord:
+        """Only one process gets a task, also if a restarted server has started a second one."""
+        if record.task.state != "queued":
+            return record
+        latest = self._service.store.deployments.latest(record.task.environment)
+        task = replace(record.task, state="running", started=record.task.started or time.time())
+        runs_before = latest.number if latest else 0
+        return replace(record, task=task, process=this_process(), runs_before=runs_before, attempts=record.attempts + 1)
+
+    async def _attempt(self, record: TaskRecord) -> None:
+        service, number = self._service, self._number
+        try:
+            self._require_right(record)
+            outcome = await self._cancellable(record)
+        except asyncio.CancelledError:
+            finish(service, number, "cancelled", "cancelled")
+        except (Trouble, DocumentError) as error:
+            is_refused = isinstance(error, Refusal | NotFound | DocumentError) and not (self._run or record.task.run)
+            finish(service, number, "refused" if is_refused else "failed", str(error), failure=failure_of(error))
+        except Exception as error:
+            print(redact(traceback.format_exc()), file=sys.stderr)
+            finish(
+                service,
+                number,
+                "failed",
+                f"{describe_error(error)} – details in {task_directory(service, number) / LOG}",
+            )
+        else:
+            finish(service, number, cast("TaskState", outcome.state), outcome.message, simulated=outcome.simulated)
+
+    def _require_right(self, record: TaskRecord) -> None:
+        """A token may be revoked while its task waits, and the environment may give way to another of its name."""
+        environment = self._service.store.environments.get(record.task.environment)
+        if record.origin and (environment is None or environment.id != record.origin):
+            raise NotFound(f"environment {record.task.environment} was removed while the task waited")
+        if record.token is not None and record.attempts == 1:
+            if (token := self._service.state.tokens.get(record.token)) is None:
+                raise LoginRequired("its token was revoked while the task waited")
+            caller = Caller(token.id, identity_of(token, self._service.settings))
+            require_permission(caller, record.task.environment, record.order.work)
+
+    async def _cancellable(self, record: TaskRecord) -> Outcome:
+        printer = ReportWriter(task_directory(self._service, self._number), lambda: self._note_run(record))
+        execution = Execution(self._service, record, printer)
+        work = asyncio.ensure_future(execution.run())
+
+        async def cancel_on_signal() -> None:
+            while True:
+                await self._signals.get()
+                if not await execution.backend.foreground.cancel():
+                    work.cancel()
+
+        cancelling = asyncio.create_task(cancel_on_signal())
+        try:
+            return await work
+        finally:
+            cancelling.cancel()
+
+    def _note_run(self, record: TaskRecord) -> None:
+        """Store the number of the run before its first line is reported, and use up its plan."""
+        if self._run is None and (run := run_of(self._service, record)):
+            self._run, state = run.number, self._service.state
+            with state.transaction():
+                state.tasks.change(
+                    self._number, lambda stored: replace(stored, task=replace(stored.task, run=run.number))
+                )
+                if record.order.plan is not None:
+                    state.plans.use(record.order.plan, self._number)
+
+
+def main() -> None:
+    tune_garbage_collection()
+    with closing(Service()) as service:
+        asyncio.run(TaskProcess(service, int(sys.argv[1])).run())
+
+
+if __name__ == "__main__":
+    main()
