@@ -16,13 +16,36 @@ if TYPE_CHECKING:
     from core.api.backend import BackendApi, ConsoleApi
     from core.api.home.index import IndexApi
     from core.api.home.prompts import Prompts
-
-
-def open_for_command(prompts: Prompts | None) -> AbstractAsyncContextManager[BackendApi]:
-    """The backend for one command; a background run acts for the caller who started it."""
+    from core.api.team.interface import LoginApi
     from core.backend import Backend
 
-    return Backend.open(os.environ.get(CALLER_VARIABLE), prompts)
+
+def open_for_command(prompts: Prompts | None, *, local: bool = False) -> AbstractAsyncContextManager[BackendApi]:
+    """The backend for one command, if `local` without a server; a background run acts for the caller who started it."""
+    return _backend_class(local=local).open(os.environ.get(CALLER_VARIABLE), prompts)
+
+
+def open_logins() -> LoginApi:
+    from core.remote.login.logins import Logins
+    from core.store.home import home_directory
+
+    return Logins(home_directory())
+
+
+def _is_logged_in() -> bool:
+    from core.store.home import LOGIN, home_directory
+
+    return os.path.exists(home_directory() / LOGIN)  # noqa: PTH110 (it never raises, and the store says what is wrong)
+
+
+def _backend_class(*, local: bool = False) -> type[Backend]:
+    if not local and _is_logged_in():
+        from core.remote.backend import TeamBackend
+
+        return TeamBackend
+    from core.backend import Backend
+
+    return Backend
 
 
 @contextmanager
@@ -32,7 +55,12 @@ def open_index() -> Iterator[IndexApi]:
     from core.store.store import Store
 
     with Store(caller=os.environ.get(CALLER_VARIABLE)) as store:
-        yield Index(store)
+        if _is_logged_in():
+            from core.remote.index import TeamIndex
+
+            yield TeamIndex(store)
+        else:
+            yield Index(store)
 
 
 async def open_for_console() -> ConsoleApi:
@@ -47,7 +75,6 @@ async def open_for_console() -> ConsoleApi:
 
 
 def _console_backend() -> ConsoleApi:
-    from core.backend import Backend
     from core.backend.worker import Worker
 
-    return Backend(worker=Worker())
+    return _backend_class()(worker=Worker())

@@ -21,7 +21,7 @@ Run `gondolier --help` for commands that work in pipes and scripts, such as `gon
 """
 
 _DRIVER = "TEXTUAL_DRIVER"
-"""Set if a page of `gondolier serve` shows the console instead of a terminal."""
+"""Set if a page of `gondolier web` shows the console instead of a terminal."""
 
 _COMPLETE = "_GONDOLIER_COMPLETE"
 """Set by a shell that asks for completions; it passes no arguments."""
@@ -55,7 +55,7 @@ def main() -> None:
     if options is None:
         from core.cli.main import main as command_line
 
-        command_line.add_console({"serve": "tui.terminal.serving:serve"}, _PLURALS)
+        command_line.add_console({"web": "tui.terminal.serving:web_", "serve": "tui.terminal.serving:serve"}, _PLURALS)
         # One command opens the console, which `core` must not import.
         sys.exit(command_line(obj=_open_console))
     if not (_DRIVER in os.environ or (sys.stdin.isatty() and sys.stdout.isatty())):

@@ -34,7 +34,8 @@ class HelpGroup(click.Group):
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """Write the sections, with the same column widths in all of them."""
-        summaries = {name: self.commands[name].get_short_help_str(sys.maxsize) for name in self.list_commands(ctx)}
+        listed = (name for name in self.list_commands(ctx) if not self.commands[name].hidden)
+        summaries = {name: self.commands[name].get_short_help_str(sys.maxsize) for name in listed}
         width = max(map(len, summaries))
         unlisted = [name for name in summaries if not any(name in names for names in self.sections.values())]
         for heading, names in {**self.sections, ("Other commands" if self.sections else "Commands"): unlisted}.items():

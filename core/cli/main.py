@@ -57,6 +57,17 @@ _SECTIONS = {
         "import": "backups.transfer:import_",
         "trash": "backups.trash:trash",
     },
+    "Work in a team": {
+        "server": "team.server:server",
+        "login": "team.logins:login",
+        "logout": "team.logins:logout",
+        "tokens": "team.tokens:tokens",
+        "move": "team.environments:move",
+        "secrets": "team.environments:secrets",
+        "plans": "team.plans:plans",
+        "approve": "team.plans:approve",
+        "tasks": "team.plans:tasks",
+    },
     "Prepare machines and clouds": {
         "bundle": "tools.bundle:bundle",
         "image": "tools.openstack:image",

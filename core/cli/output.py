@@ -120,6 +120,11 @@ def printer(*, as_json: bool) -> Printer:
     )
 
 
+def clock(seconds: float) -> str:
+    """A time in seconds since the epoch, in the local zone."""
+    return time.strftime("%Y-%m-%d %H:%M", time.localtime(seconds))
+
+
 def columns(rows: Sequence[Sequence[str]]) -> list[str]:
     """Rows as lines with aligned columns; the first row is the header."""
     if not rows:

@@ -63,8 +63,8 @@ def _wants_json(context: click.Context, _option: click.Parameter, flag: bool) ->
     return as_json
 
 
-def run(work: Callable[[BackendApi], Awaitable[Result]]) -> Result:
-    """Run one command with an open backend; errors become a sentence and an exit code."""
+def run(work: Callable[[BackendApi], Awaitable[Result]], *, local: bool = False) -> Result:
+    """Run one command with an open backend, if `local` without a server; errors become a sentence and an exit code."""
     import asyncio
 
     from core.api.home.prompts import Prompts
@@ -72,7 +72,7 @@ def run(work: Callable[[BackendApi], Awaitable[Result]]) -> Result:
     from core.cli.prompts import ask_hidden, at_terminal
 
     async def inside() -> Result:
-        async with open_for_command(Prompts(ask_hidden, ask_losses) if at_terminal() else None) as backend:
+        async with open_for_command(Prompts(ask_hidden, ask_losses) if at_terminal() else None, local=local) as backend:
             return await work(backend)
 
     with reporting_errors():
@@ -103,7 +103,9 @@ def reporting_errors() -> Iterator[None]:
         stop(CANCELLED, "cancelled")
 
 
-def run_foreground(start: Callable[[BackendApi, Printer], Awaitable[Outcome]], printer: Printer) -> NoReturn:
+def run_foreground(
+    start: Callable[[BackendApi, Printer], Awaitable[Outcome]], printer: Printer, *, local: bool = False
+) -> NoReturn:
     """Wait for a run and print its report; the first Ctrl-C stops it gracefully."""
     import asyncio
 
@@ -119,7 +121,7 @@ def run_foreground(start: Callable[[BackendApi, Printer], Awaitable[Outcome]], p
         printer.end(outcome.state, outcome.message, simulated=outcome.simulated)
         return outcome
 
-    outcome = run(work)
+    outcome = run(work, local=local)
     sys.exit(0 if outcome.good else CANCELLED if outcome.state == "cancelled" else FAILED)
 
 

@@ -15,6 +15,7 @@ import core.api
 from core.api.backend import BackendApi, ConsoleApi
 from core.api.home.artifacts import BundleOptions
 from core.api.home.backups import RestorePoint
+from core.api.home.losses import Consent
 from core.api.home.maintenance import Retention
 from core.api.live.changes import ChangesQuery
 from core.api.live.comparison import NamespaceRef
@@ -26,6 +27,7 @@ from core.api.objects import ClusterRef, Right, Target
 from core.api.operations import JournalQuery
 from core.api.status import EndpointStatus
 from core.api.tables import TableQuery
+from core.api.team.interface import DocumentFile
 from core.catalogue import entries
 from core.kube.tables.kinds import DEPLOYMENT, POD
 from core.model.catalogue.composition import AdditionRequest
@@ -135,7 +137,7 @@ CALLS: Mapping[str, Mapping[str, Call]] = {
     },
     "diagnosis": dict.fromkeys(("explain", "follow"), succeeds(WEB)),
     "environments": {
-        **dict.fromkeys(("list", "refresh"), succeeds()),
+        **dict.fromkeys(("list", "troubles", "refresh"), succeeds()),
         **dict.fromkeys(("get", "status", "endpoints", "changes"), raises(NotFound, "nope")),
     },
     "documents": {
@@ -213,6 +215,19 @@ CALLS: Mapping[str, Mapping[str, Call]] = {
         "known": succeeds(),
         "read": raises(Trouble, str(NO_FILE)),
         "accept": raises(Refusal, b"", "0"),
+    },
+    "team": {
+        "tokens": succeeds(),
+        "create_token": raises(Refusal, "no name", 60, []),
+        "revoke": raises(NotFound, "nope"),
+        "plan_file": raises(DocumentError, "lab", DocumentFile("environment: 7", "lab.yaml", {})),
+        **dict.fromkeys(("plans", "tasks", "secrets"), succeeds("lab")),
+        **dict.fromkeys(("plan", "approve", "cancel_task"), raises(NotFound, "lab", 999)),
+        "deploy_plan": raises(NotFound, "lab", 999, Lines(), Consent()),
+        "follow": raises(NotFound, "lab", 999, Lines()),
+        "send_secrets": raises(Refusal, "lab", [f"file:{NO_FILE}"]),
+        "emergency_kubeconfig": raises(NotFound, "lab", "nope"),
+        **dict.fromkeys(("move_to_server", "move_home"), raises(NotFound, "nope", Lines())),
     },
 }
 """By part and method; "" is the backend itself."""

@@ -11,14 +11,15 @@ import pytest
 from core.api.backend import BackendApi, ConsoleApi
 from core.api.views import EtcdView, GatewayView
 from core.opening import open_for_command
-from tests.simulator.home import document
+from tests.server.serving import serving
+from tests.simulator.home import Home, document
 from tests.simulator.lab import deployed
 from tests.tui.fakes.data import landscape
 from tests.tui.fakes.live_data import KINDS, listings
 
 Opener = Callable[[], AbstractAsyncContextManager[ConsoleApi]]
 
-BACKENDS = ("fake", "local")
+BACKENDS = ("fake", "local", "remote")
 """The names of fixtures that return an `Opener`; a further backend needs its fixture, and its name here."""
 
 
@@ -52,6 +53,21 @@ def local(home: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[[], AbstractA
     """The real backend, opened as commands open it."""
     monkeypatch.setenv("GONDOLIER_HOME", str(home))
     monkeypatch.setenv("GONDOLIER_CONFIG", str(home / "config.toml"))
+    return lambda: open_for_command(None)
+
+
+@pytest.fixture(scope="package")
+def user(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Home]:
+    """An empty home that is logged in to a server with lab."""
+    with serving(tmp_path_factory.mktemp("contract-server"), document(workers=1, replicas=1)) as server:
+        yield server.user("ada")
+
+
+@pytest.fixture
+def remote(user: Home, monkeypatch: pytest.MonkeyPatch) -> Callable[[], AbstractAsyncContextManager[BackendApi]]:
+    """The backend of that home, opened in the same way."""
+    monkeypatch.setenv("GONDOLIER_HOME", str(user.path))
+    monkeypatch.setenv("GONDOLIER_CONFIG", str(user.path / "config.toml"))
     return lambda: open_for_command(None)
 
 

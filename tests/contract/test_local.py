@@ -18,6 +18,7 @@ from core.backend import Backend
 from core.opening import open_for_console
 from core.store.home import DATABASE
 from core.store.store import Store
+from core.support.errors import Refusal
 from tests.contract.calls import ALL_METHODS, ALPHA, CALLS, make_call
 from tests.simulator.lab import PATIENCE
 
@@ -43,7 +44,7 @@ def threads(home: Path, monkeypatch: pytest.MonkeyPatch) -> list[threading.Threa
 async def test_no_statement_runs_on_the_callers_thread(
     local: Local, threads: list[threading.Thread], part: str, name: str
 ) -> None:
-    error = CALLS[part][name].error
+    error = Refusal if part == "team" else CALLS[part][name].error
     async with local() as backend:
         with pytest.raises(error) if error else nullcontext():
             await make_call(backend, part, name)

@@ -87,7 +87,7 @@ class Feeds:
         except Exception as error:
             self._report_once(describe_error(error))
             return
-        self._list_error = ""
+        self._report_once("; ".join(self._shared.backend().environments.troubles()))
         for name in removed:
             self._watches.pop(name).cancel()
         for name in added:
@@ -97,7 +97,7 @@ class Feeds:
 
     def _report_once(self, text: str) -> None:
         """Report an error of the list once, not each time that it recurs."""
-        if text != self._list_error:
+        if text and text != self._list_error:
             self._notify(text)
         self._list_error = text
 

@@ -168,7 +168,7 @@ def _branch_lines(branch: Branch, now: float) -> Iterator[TreeLine]:
         status.environment,
         branch,
         note=branch.staleness(now) or environment_label(status) + (" · draft" if _mentions_draft(status) else ""),
-        tag="simulated" if status.simulated else status.provider,
+        tag="server" if status.server else "simulated" if status.simulated else status.provider,
         expandable=bool(status.components),
         expanded=True,
     )

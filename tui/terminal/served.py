@@ -1,4 +1,4 @@
-"""The driver of a console that `gondolier serve` shows in a browser."""
+"""The driver of a console that `gondolier web` shows in a browser."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`gondolier serve`: the console in a browser on this computer, protected by a token."""
+"""`gondolier web`: the console in a browser on this computer, protected by a token."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ _FOCUS = """<script>
 Handler = Callable[["web.Request"], Awaitable["web.StreamResponse"]]
 
 
-@click.command()
+@click.command("web")
 @click.option(
     "--port",
     type=click.IntRange(0, 65535),
@@ -60,7 +60,7 @@ Handler = Callable[["web.Request"], Awaitable["web.StreamResponse"]]
     show_default=True,
     help="Port on the loopback interface; 0 chooses a free one.",
 )
-def serve(port: int) -> None:
+def web_(port: int) -> None:
     """Show the console in a browser on this computer; the printed URL contains the token."""
     import asyncio
 
@@ -72,6 +72,10 @@ def serve(port: int) -> None:
         if error.errno not in (errno.EADDRINUSE, errno.EACCES):
             raise
         stop(FAILED, f"failed: port {port} cannot be used: {os.strerror(error.errno)} – choose another one with --port")
+
+
+serve = click.Command("serve", callback=web_.callback, params=web_.params, help=web_.help, hidden=True)
+"""The name under which it was released."""
 
 
 async def _serve(port: int) -> None:
@@ -180,7 +184,7 @@ def guard(host: str, token: str) -> Middleware:
             answer.set_cookie(_COOKIE, token, httponly=True, samesite="Strict")
             raise answer
         if not _tokens_match(request.cookies.get(_COOKIE, ""), token):
-            raise web.HTTPForbidden(text="open the address that `gondolier serve` printed")
+            raise web.HTTPForbidden(text="open the address that `gondolier web` printed")
         return await handler(request)
 
     return require_token

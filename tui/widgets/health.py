@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from core.api.status import (
     LIVE_RUN,
-    REBOOT_REQUIRED,
+    NOTICES,
     ComponentStatus,
     ConditionStatus,
     EnvironmentStatus,
@@ -76,7 +76,7 @@ def fault_state(environment: EnvironmentStatus) -> State:
 def condition_state(environment: EnvironmentStatus, condition: ConditionStatus) -> State:
     """The state of one condition."""
     if condition.status == "True":
-        return "degraded" if condition.type == REBOOT_REQUIRED else "ready"
+        return "degraded" if condition.type in NOTICES else "ready"
     return "unknown" if condition.status == "Unknown" else fault_state(environment)
 
 

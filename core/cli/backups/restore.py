@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
+from typing import Any
 
 import click
 
+from core.api.team.interface import SNAPSHOT_PREFIX
 from core.cli.arguments import (
     CLUSTER,
     Targets,
@@ -19,8 +21,15 @@ from core.cli.output import printer
 from core.cli.running import json_option, require_name, run, run_foreground
 
 
+class _Source(click.Path):
+    """A file of this computer, or a snapshot on the server."""
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
+        return Path(value) if str(value).startswith(SNAPSHOT_PREFIX) else super().convert(value, param, ctx)
+
+
 @click.command()
-@click.argument("file", type=click.Path(exists=True, dir_okay=False, path_type=Path))
+@click.argument("file", type=_Source(exists=True, dir_okay=False, path_type=Path))
 @click.option("-y", "--yes", is_flag=True, help="Do not ask for the name.")
 @click.option("--roll-back", is_flag=True, help="Undo an upgrade: also go back to the versions of that time.")
 @click.option("--no-volumes", is_flag=True, help="Leave the data of volumes as it is, even if FILE has some.")
@@ -39,7 +48,7 @@ def restore(
 ) -> None:
     """Restore clusters to the state in FILE, or recreate its environment if it is gone.
 
-    FILE is a backup, or a snapshot that this home has taken.
+    FILE is a backup, or a snapshot that this home has taken; server:ENVIRONMENT/NAME is one that the server has.
     """
     passphrase = partial(read_passphrase, passphrase_file, new=False)
     point = run(lambda backend: backend.restores.restore_point(file, passphrase, with_volumes=not no_volumes))

@@ -88,11 +88,16 @@ async def _forward_signals(received: asyncio.Queue[signal.Signals], process: asy
 
 @click.command()
 @target_argument("ENVIRONMENT/CLUSTER", Targets((CLUSTER,)))
+@click.option("--emergency", is_flag=True, help="On a server: one with a key, for the day when the server is down.")
 @json_option
-def kubeconfig(target: str, as_json: bool) -> None:
-    """Print an administrator's kubeconfig of a cluster; it holds a private key."""
+def kubeconfig(target: str, emergency: bool, as_json: bool) -> None:
+    """Print a kubeconfig of a cluster: an administrator's with a private key, or on a server one for its proxy."""
     environment, cluster = split_target(target)
-    text = run(lambda backend: backend.kubeconfigs.text(environment, cluster))
+    text = run(
+        lambda backend: (backend.team.emergency_kubeconfig if emergency else backend.kubeconfigs.text)(
+            environment, cluster
+        )
+    )
     if as_json:
         import yaml
 

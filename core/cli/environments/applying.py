@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import sys
 import time
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -13,14 +11,13 @@ import click
 
 from core.api.home.losses import Consent
 from core.cli.consent import accept_loss_option
+from core.cli.environments.document_files import FILE, NamedDocument, read_document_file
 from core.cli.environments.drafts import draft_record, print_draft, print_draft_notes
 from core.cli.environments.plan_lines import NO_CHANGES, plan_json, plan_lines
 from core.cli.environments.take_over import deploy_asking, take_over_option
 from core.cli.output import print_json_line, printer, say
 from core.cli.prompts import ask, at_terminal
 from core.cli.running import (
-    FAILED,
-    WRONG_DOCUMENT,
     WRONG_USAGE,
     json_option,
     run,
@@ -36,78 +33,38 @@ if TYPE_CHECKING:
     from core.api.home.plans import Plan
     from core.api.home.printer import Printer
 
-_FILE = click.Path(exists=True, dir_okay=False, allow_dash=True, path_type=Path)
-
-
-@dataclass(frozen=True, slots=True)
-class _Document:
-    """The text of the file that a command names."""
-
-    file: Path
-    text: str
-
-    @property
-    def environment(self) -> str:
-        """The name in the text. Raises `DocumentError` if it has none."""
-        from core.model.document import parse
-        from core.model.parsing.outline import written_value
-
-        return written_value(self.text, "environment") or parse(self.text, str(self.file)).name
-
-    async def save(self, backend: BackendApi) -> str:
-        """Save it as its environment's draft, with the files that it names; returns a message with the warnings."""
-        from core.api.local.attachments import read_attachments, unread_paths
-
-        file = None if str(self.file) == "-" else self.file
-        attachments = await read_attachments(self.text, file)
-        message = await backend.documents.apply(self.text, str(self.file), attachments=attachments)
-        fix = "remove its line from `attachments` to read it again"
-        unread = (f"warning: {path} is used as it was stored – {fix}" for path in unread_paths(self.text, file))
-        return "\n".join([message, *unread])
+_local_option = click.option("--local", is_flag=True, help="Keep a new environment in this home, not on its server.")
 
 
 def _file_parameters(command: Callable[..., Any]) -> Callable[..., Any]:
     text = "The document, as in kubectl; the same as FILE."
-    option = click.option("-f", "--filename", "named", metavar="FILE", type=_FILE, multiple=True, help=text)
-    return click.argument("file", type=_FILE, required=False)(option(command))
+    option = click.option("-f", "--filename", "named", metavar="FILE", type=FILE, multiple=True, help=text)
+    return click.argument("file", type=FILE, required=False)(option(command))
 
 
-def _read_document(file: Path | None, named: Sequence[Path]) -> _Document:
+def _read_document(file: Path | None, named: Sequence[Path]) -> NamedDocument:
     files = [*named, file] if file else named
     if len(files) != 1:
         raise click.UsageError(
             "name one FILE: an environment has one document" if files else "Missing argument 'FILE'."
         )
-    return _Document(files[0], _read_text(files[0]))
-
-
-def _read_text(file: Path) -> str:
-    from core.api.local.documents import document_text
-    from core.model.parsing.encoding import EncodingError
-
-    try:
-        if str(file) == "-":
-            return document_text(sys.stdin.buffer)
-        with file.open("rb") as opened:
-            return document_text(opened)
-    except (EncodingError, Refusal) as error:
-        stop(WRONG_DOCUMENT, f"{file}: {error}")
-    except OSError as error:
-        stop(FAILED, f"failed: {file}: {error.strerror}")
+    return read_document_file(files[0])
 
 
 @click.command()
 @_file_parameters
+@_local_option
 @json_option
-def apply(file: Path | None, named: tuple[Path, ...], as_json: bool) -> None:
+def apply(file: Path | None, named: tuple[Path, ...], local: bool, as_json: bool) -> None:
     """Check the document FILE ("-" for standard input) and save it as the draft of its environment."""
     document = _read_document(file, named)
-    message = run(document.save)
+    message = run(document.save, local=local)
     print_draft(document.environment, message, as_json=as_json)
 
 
 @click.command()
 @_file_parameters
+@_local_option
 @click.option("-y", "--yes", is_flag=True, help="Deploy without asking; a loss still needs its own consent.")
 @take_over_option
 @accept_loss_option
@@ -116,6 +73,7 @@ def up(
     file: Path | None,
     named: tuple[Path, ...],
     *,
+    local: bool,
     yes: bool,
     take_over: tuple[str, ...],
     accepted: tuple[str, ...],
@@ -125,17 +83,17 @@ def up(
     document = _read_document(file, named)
     if not (yes or at_terminal()):
         stop(WRONG_USAGE, "no terminal to ask whether to deploy: use --yes, or `gondolier apply` and `gondolier plan`")
-    planned = run(lambda backend: _propose(backend, document, take_over, asking=not yes, as_json=as_json))
+    planned = run(lambda backend: _propose(backend, document, take_over, asking=not yes, as_json=as_json), local=local)
 
     async def deploy(backend: BackendApi, out: Printer) -> Outcome:
         await _require_unchanged(backend, planned)
         return await deploy_asking(backend, planned.environment, take_over, out, Consent(frozenset(accepted)))
 
-    run_foreground(deploy, printer(as_json=as_json))
+    run_foreground(deploy, printer(as_json=as_json), local=local)
 
 
 async def _propose(
-    backend: BackendApi, document: _Document, take_over: Sequence[str], *, asking: bool, as_json: bool
+    backend: BackendApi, document: NamedDocument, take_over: Sequence[str], *, asking: bool, as_json: bool
 ) -> DocumentState:
     """Save the draft, show its plan and get the user's approval; returns the state that the plan is about."""
     environment = document.environment

@@ -31,14 +31,14 @@ def demo(open_console: Callable[[str], None] | None, headless: bool, as_json: bo
     Nothing but files of yours and ports of this computer's loopback are used; `gondolier destroy demo` removes it.
     """
     if as_json:
-        run_foreground(_deploy, JsonPrinter())
+        run_foreground(_deploy, JsonPrinter(), local=True)
     if headless:
-        run_foreground(_deploy_and_list, PlainPrinter())
+        run_foreground(_deploy_and_list, PlainPrinter(), local=True)
     if open_console is None:
         stop(WRONG_USAGE, "the console is not available here; use `gondolier demo --headless`")
     if not (sys.stdin.isatty() and sys.stdout.isatty()):
         stop(WRONG_USAGE, "the console needs an interactive terminal; use `gondolier demo --headless`")
-    run(_begin)
+    run(_begin, local=True)
     open_console(ENVIRONMENT)
 
 

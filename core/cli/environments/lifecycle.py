@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import click
@@ -22,14 +23,14 @@ from core.cli.arguments import (
     target_argument,
 )
 from core.cli.consent import accept_loss_option, need_consent_option
+from core.cli.environments.document_files import FILE, NamedDocument, read_document_file
 from core.cli.environments.drafts import print_draft_notes
-from core.cli.environments.plan_lines import NO_CHANGES, plan_json, plan_lines
+from core.cli.environments.plan_lines import noted_plan, print_plan
 from core.cli.environments.take_over import deploy_asking, take_over_option
-from core.cli.output import printer, say
+from core.cli.output import printer
 from core.cli.prompts import at_terminal
 from core.cli.running import (
     json_option,
-    print_json,
     print_result,
     require_name,
     run,
@@ -68,26 +69,29 @@ def _chosen_nodes(only: Sequence[str], further: Sequence[str]) -> list[str]:
 @environment_argument
 @_only_option
 @take_over_option
+@click.option("-f", "--filename", "file", type=FILE, help="On a server: plan this document, and save no draft.")
 @json_option
 def plan(
-    environment: str, only: tuple[str, ...], further: tuple[str, ...], take_over: tuple[str, ...], as_json: bool
+    environment: str,
+    *,
+    only: tuple[str, ...],
+    further: tuple[str, ...],
+    take_over: tuple[str, ...],
+    file: Path | None,
+    as_json: bool,
 ) -> None:
     """Show the steps that a deployment would take, with their diffs; change nothing."""
     nodes = _chosen_nodes(only, further)
 
+    document = read_document_file(file) if file else None
+
     async def work(backend: BackendApi) -> Plan:
+        if document is not None:
+            return noted_plan(await backend.team.plan_file(environment, await document.with_files(), take_over, nodes))
         await print_draft_notes(backend, environment)
         return await backend.plans.deployment(environment, take_over, nodes)
 
-    _print_plan(run(work), as_json=as_json)
-
-
-def _print_plan(plan: Plan, *, as_json: bool) -> None:
-    if as_json:
-        print_json(plan_json(plan))
-        return
-    for line in plan_lines(plan) or [NO_CHANGES]:
-        say(line)
+    print_plan(environment, run(work), as_json=as_json)
 
 
 @click.command()
@@ -95,6 +99,12 @@ def _print_plan(plan: Plan, *, as_json: bool) -> None:
 @_only_option
 @take_over_option
 @accept_loss_option
+@click.option(
+    "--plan",
+    "planned",
+    metavar="ID|FILE",
+    help="On a server: deploy this plan, or that of this document, unless it is stale.",
+)
 @need_consent_option
 @json_option
 def deploy(
@@ -104,17 +114,29 @@ def deploy(
     further: tuple[str, ...],
     take_over: tuple[str, ...],
     accepted: tuple[str, ...],
+    planned: str | None,
     need_consent: bool,
     as_json: bool,
 ) -> None:
     """Deploy ENVIRONMENT as its document says; exits with 0 only when every condition holds."""
     nodes, consent = _chosen_nodes(only, further), Consent(frozenset(accepted), need_consent)
 
+    if planned is not None and (nodes or take_over):
+        raise click.UsageError("a plan is deployed as it is: give --only and --take-over to `gondolier plan`")
+    chosen = None if planned is None else _chosen_plan(planned)
+
     async def work(backend: BackendApi, out: Printer) -> Outcome:
+        if chosen is not None:
+            stored = chosen if isinstance(chosen, int) else await chosen.with_files()
+            return await backend.team.deploy_plan(environment, stored, out, consent)
         await print_draft_notes(backend, environment)
         return await deploy_asking(backend, environment, take_over, out, consent, only=nodes)
 
     run_foreground(work, printer(as_json=as_json))
+
+
+def _chosen_plan(word: str) -> int | NamedDocument:
+    return int(word) if word.isascii() and word.isdecimal() else read_document_file(FILE.convert(word, None, None))
 
 
 @click.command()
@@ -133,7 +155,9 @@ def action(
     """
     environment, component = split_target(target)
     if only_plan:
-        _print_plan(run(lambda backend: backend.plans.action(environment, component, name)), as_json=as_json)
+        print_plan(
+            environment, run(lambda backend: backend.plans.action(environment, component, name)), as_json=as_json
+        )
         return
     consent, lines = Consent(frozenset(accepted), need_consent), printer(as_json=as_json)
     run_foreground(lambda backend, out: backend.foreground.act(environment, component, name, out, consent), lines)

@@ -3,14 +3,41 @@
 from __future__ import annotations
 
 from dataclasses import asdict
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from core.api.home.losses import accepting_options, loss_lines
 from core.api.home.plans import Plan
 from core.api.home.reports import ACTION_SYMBOLS
 from core.api.home.runs import SIMULATED, PlanStep
+from core.cli.output import say
+from core.cli.running import print_json
+
+if TYPE_CHECKING:
+    from core.api.team.tasks import StoredPlan
 
 NO_CHANGES = "no changes: everything matches the document"
+
+
+def print_plan(environment: str, plan: Plan, *, as_json: bool) -> None:
+    """Print the steps; a server's id for the plan follows on standard error, because the JSON is a list."""
+    if as_json:
+        print_json(plan_json(plan))
+    for line in () if as_json else plan_lines(plan) or [NO_CHANGES]:
+        say(line)
+    if plan.id is not None:
+        say(f"note: this is plan {plan.id}; `gondolier deploy {environment} --plan {plan.id}` deploys it", err=True)
+
+
+def noted_plan(stored: StoredPlan) -> Plan:
+    """The steps of a server's plan, after what else there is to know was said on standard error."""
+    notes = [f"warning: {warning}" for warning in stored.warnings]
+    if stored.stale:
+        notes.append(f"warning: plan {stored.id} is stale: {stored.stale}")
+    elif stored.needs_approval and not stored.approved_by:
+        notes.append(f"note: it needs a second person's `gondolier approve {stored.environment} {stored.id}`")
+    for note in notes:
+        say(note, err=True)
+    return Plan(stored.steps, stored.simulated, None if stored.stale else stored.id)
 
 
 def plan_json(plan: Plan) -> list[dict[str, Any]]:

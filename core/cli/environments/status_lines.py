@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from core.api.status import REBOOT_REQUIRED, ComponentStatus, EnvironmentStatus, InstanceStatus, UsageStatus
+from core.api.status import NOTICES, ComponentStatus, EnvironmentStatus, InstanceStatus, UsageStatus
 from core.cli.output import columns
 from core.support.periods import age_text
 
@@ -14,7 +14,9 @@ _GLYPHS = {"True": "●", "False": "✖", "Unknown": "·"}
 def status_lines(status: EnvironmentStatus) -> list[str]:
     """The status of an environment, line by line."""
     flags = {"simulated": status.simulated, "paused": status.paused, "protected": status.protected}
-    marks = dict.fromkeys([status.status, status.provider, *(name for name, holds in flags.items() if holds)])
+    marks = dict.fromkeys(
+        [status.status, status.provider, status.server, *(name for name, holds in flags.items() if holds)]
+    )
     lines = [f"{status.environment}  {'  '.join(mark for mark in marks if mark)}"]
     lines += [f"  {status.trouble}"] if status.trouble else []
     for component in status.components:
@@ -26,7 +28,7 @@ def _component(component: ComponentStatus) -> list[str]:
     lines = [f"  {component.name}  {component.kind}  {component.version}".rstrip()]
     width = max([16, *(len(condition.type) for condition in component.conditions)])
     for condition in component.conditions:
-        glyph = "▲" if condition.type == REBOOT_REQUIRED else _GLYPHS[condition.status]
+        glyph = "▲" if condition.type in NOTICES else _GLYPHS[condition.status]
         begin = f"    {glyph} {condition.type:<{width}}"
         lines.append(f"{begin} {condition.status:<8} {condition.message}")
     otherwise = "not ready" if component.seen is None else "unknown"

@@ -17,6 +17,7 @@ from tests.unit.cli.walking import COMMANDS
 WITHOUT_JSON = {
     "kubectl": "the output is another program's",
     "exec": "the output is another program's",
+    "server run": "it prints a log",
     "completion": "it prints a script",
     "help": "it is for people",
 }

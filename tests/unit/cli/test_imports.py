@@ -42,7 +42,7 @@ def test_the_list_of_environments(home: Home) -> None:
 @pytest.mark.parametrize(
     ("line", "offer"),
     [
-        ("", "serve"),
+        ("", "web"),
         ("deploy ", "lab"),
         ("bundle ", "lab"),
         ("up --", "--yes"),

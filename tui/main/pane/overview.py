@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from datetime import datetime
 
-from core.api.status import REBOOT_REQUIRED, ComponentStatus, EndpointStatus, EtcdStatus
+from core.api.status import NOTICES, ComponentStatus, EndpointStatus, EtcdStatus
 from tui.objects.endpoints import endpoint_lines
 from tui.state.tree import TreeLine
 from tui.widgets.glyphs import TONE_OF, Glyphs
@@ -121,7 +121,7 @@ def _component_lines(line: TreeLine, width: int, glyphs: Glyphs) -> list[Line]:
 def _condition_summary(component: ComponentStatus) -> str:
     """The conditions that are not met, without `Ready`, which only summarizes the others."""
     conditions = [condition for condition in component.conditions if condition.type != "Ready"] or component.conditions
-    broken = [condition for condition in conditions if condition.status != "True" or condition.type == REBOOT_REQUIRED]
+    broken = [condition for condition in conditions if condition.status != "True" or condition.type in NOTICES]
     if broken:
         return "; ".join(f"{condition.type}: {condition.message or condition.reason}" for condition in broken)
     count = len(conditions)
@@ -148,6 +148,7 @@ def _environment_facts(line: TreeLine) -> Facts:
     status = line.environment
     facts = [
         ("provider", status.provider),
+        ("server", status.server),
         ("simulated", "there are no real machines" if status.simulated else ""),
         ("machines", _machines(status.components)),
         ("draft", "the draft differs from the deployed document: press P for the plan" if status.draft else ""),

@@ -1,0 +1,75 @@
+"""The file with a document that a command names."""
+
+from __future__ import annotations
+
+import sys
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+from core.api.team.interface import DocumentFile
+from core.cli.running import FAILED, WRONG_DOCUMENT, stop
+from core.support.errors import Refusal
+
+if TYPE_CHECKING:
+    from core.api.backend import BackendApi
+
+FILE = click.Path(exists=True, dir_okay=False, allow_dash=True, path_type=Path)
+
+
+@dataclass(frozen=True, slots=True)
+class NamedDocument:
+    """The text of the file that a command names."""
+
+    file: Path
+    text: str
+
+    @property
+    def environment(self) -> str:
+        """The name in the text. Raises `DocumentError` if it has none."""
+        from core.model.document import parse
+        from core.model.parsing.outline import written_value
+
+        return written_value(self.text, "environment") or parse(self.text, str(self.file)).name
+
+    async def with_files(self) -> DocumentFile:
+        """The text with the manifests and charts that it names."""
+        from core.api.local.attachments import read_attachments
+
+        return DocumentFile(self.text, str(self.file), await read_attachments(self.text, self._origin))
+
+    @property
+    def _origin(self) -> Path | None:
+        return None if str(self.file) == "-" else self.file
+
+    async def save(self, backend: BackendApi) -> str:
+        """Save it as its environment's draft, with the files that it names; returns a message with the warnings."""
+        from core.api.local.attachments import unread_paths
+
+        attachments = (await self.with_files()).attachments
+        message = await backend.documents.apply(self.text, str(self.file), attachments=attachments)
+        fix = "remove its line from `attachments` to read it again"
+        unread = (f"warning: {path} is used as it was stored – {fix}" for path in unread_paths(self.text, self._origin))
+        return "\n".join([message, *unread])
+
+
+def read_document_file(file: Path) -> NamedDocument:
+    """Ends the command if the file is no text."""
+    return NamedDocument(file, _read_text(file))
+
+
+def _read_text(file: Path) -> str:
+    from core.api.local.documents import document_text
+    from core.model.parsing.encoding import EncodingError
+
+    try:
+        if str(file) == "-":
+            return document_text(sys.stdin.buffer)
+        with file.open("rb") as opened:
+            return document_text(opened)
+    except (EncodingError, Refusal) as error:
+        stop(WRONG_DOCUMENT, f"{file}: {error}")
+    except OSError as error:
+        stop(FAILED, f"failed: {file}: {error.strerror}")

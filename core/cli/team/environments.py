@@ -1,0 +1,52 @@
+"""`gondolier move` and `gondolier secrets`."""
+
+from __future__ import annotations
+
+from dataclasses import asdict
+from typing import TYPE_CHECKING
+
+import click
+
+from core.cli.arguments import Choice, environment_argument
+from core.cli.output import clock, columns, printer, say
+from core.cli.running import json_option, print_json, run, run_foreground
+
+if TYPE_CHECKING:
+    from core.api.backend import BackendApi
+    from core.api.home.foreground import Outcome
+    from core.api.home.printer import Printer
+
+
+@click.command()
+@environment_argument
+@click.argument("destination", type=Choice(["server", "home"]))
+@json_option
+def move(environment: str, destination: str, as_json: bool) -> None:
+    """Move ENVIRONMENT with its keys, history and snapshots to the server, or from there to this home."""
+
+    async def work(backend: BackendApi, out: Printer) -> Outcome:
+        return await (backend.team.move_to_server if destination == "server" else backend.team.move_home)(
+            environment, out
+        )
+
+    run_foreground(work, printer(as_json=as_json))
+
+
+@click.command()
+@environment_argument
+@click.option(
+    "--send", "names", metavar="NAME", multiple=True, help="Replace file:PATH or env:VARIABLE with this computer's."
+)
+@json_option
+def secrets(environment: str, names: tuple[str, ...], as_json: bool) -> None:
+    """List the files and variables that the server has for ENVIRONMENT; it never returns their content."""
+    stored = run(
+        lambda backend: backend.team.send_secrets(environment, names) if names else backend.team.secrets(environment)
+    )
+    if as_json:
+        print_json([asdict(secret) for secret in stored])
+        return
+    for line in columns(
+        [["name", "sent", "by"], *([secret.name, clock(secret.sent), secret.sender] for secret in stored)]
+    ):
+        say(line)

@@ -1,0 +1,132 @@
+"""Logging in and out."""
+
+from __future__ import annotations
+
+import hashlib
+import ssl
+from collections.abc import Callable
+from contextlib import suppress
+from pathlib import Path
+from urllib.parse import urlsplit
+
+import msgspec
+
+from core.api.team.access import PINNED_NAME, TOKEN_PREFIX, Identity
+from core.api.team.errors import LoginRequired, TokenNeeded
+from core.api.team.interface import LoginRequest
+from core.cluster.spec.trusted_authorities import read_authorities
+from core.remote.login.flows import Provider
+from core.remote.login.renewal import login_of, renewed
+from core.remote.login.requests import TIMEOUT, Untrusted, call, connection_error
+from core.remote.login.stored import Login, Server, read_login, require_login, write_login
+from core.store.home import LOGIN, prepare
+from core.support.errors import Refusal, Trouble
+
+
+class Logins:
+    """Implements `LoginApi`."""
+
+    def __init__(self, home: Path) -> None:
+        self._home = home
+
+    def log_in(self, request: LoginRequest, tell: Callable[[str], None], trust: Callable[[str], bool]) -> Identity:
+        server = self._trusted(request, trust)
+        login = _with_token(server, request.token) if request.token else _at_provider(server, request, tell)
+        identity = msgspec.convert(call(server, "GET", "/identity", login.token), Identity)
+        prepare(self._home)
+        write_login(self._home, login)
+        return identity
+
+    def identity(self) -> tuple[str, Identity]:
+        login = renewed(self._home, require_login(self._home))
+        return login.server.url, msgspec.convert(call(login.server, "GET", "/identity", login.token), Identity)
+
+    def log_out(self) -> str:
+        """A token from an administrator stays valid, because others may use it; the file goes in any case."""
+        try:
+            return self._end(read_login(self._home))
+        except Trouble as trouble:
+            return f"the login is removed here, but the server could not be told: {trouble}"
+        finally:
+            (self._home / LOGIN).unlink(missing_ok=True)
+
+    def _end(self, login: Login | None) -> str:
+        if login is None:
+            return "there is no login"
+        with suppress(LoginRequired):
+            if login.expires:
+                call(login.server, "DELETE", "/identity", login.token)
+        return f"logged out of {login.server.url}"
+
+    def _trusted(self, request: LoginRequest, trust: Callable[[str], bool]) -> Server:
+        """The server with what verifies it: what the request says, the earlier login's, or the system's authorities."""
+        url = _normalized(request.url)
+        if request.authority is not None:
+            return Server(url, read_authorities(str(request.authority.absolute()), "the server").decode())
+        for server in () if request.fingerprint else (*self._earlier(url), Server(url)):
+            with suppress(Untrusted):
+                call(server, "GET", "/login")
+                return server
+        return _pinned(url, request.fingerprint, trust)
+
+    def _earlier(self, url: str) -> list[Server]:
+        with suppress(Trouble):
+            if (login := read_login(self._home)) and login.server.url == url:
+                return [login.server]
+        return []
+
+
+def _normalized(text: str) -> str:
+    with suppress(ValueError):
+        url = urlsplit(text if "://" in text else f"https://{text}")
+        if (
+            url.scheme == "https"
+            and url.hostname
+            and url.port != 0
+            and not (url.path.strip("/") or url.query or url.username)
+        ):
+            return f"https://{url.netloc.lower()}"
+    raise Refusal(f"{text} is not the address of a server", fix="write https://HOST:PORT")
+
+
+def _pinned(url: str, expected: str, trust: Callable[[str], bool]) -> Server:
+    certificate = _certificate_of(url)
+    fingerprint = f"sha256:{hashlib.sha256(certificate).hexdigest()}"
+    server = Server(url, ssl.DER_cert_to_PEM_cert(certificate), PINNED_NAME)
+    try:
+        call(server, "GET", "/login")
+    except Untrusted:
+        fix = "leave out --fingerprint; if its authority is a private one, name that with --ca FILE"
+        raise Refusal("its certificate is not one that a server has made itself", where=url, fix=fix) from None
+    if expected and expected.lower().removeprefix("sha256:").replace(":", "") != fingerprint.removeprefix("sha256:"):
+        raise Refusal(f"its certificate has another fingerprint: {fingerprint}", where=url, fix="ask its administrator")
+    if not expected and not trust(fingerprint):
+        raise Refusal(f"its certificate is not trusted: {fingerprint}", where=url, fix="compare, and add --fingerprint")
+    return server
+
+
+def _certificate_of(url: str) -> bytes:
+    """Unverified: nothing is sent, and the fingerprint decides."""
+    address = urlsplit(url)
+    try:
+        return ssl.PEM_cert_to_DER_cert(
+            ssl.get_server_certificate((address.hostname or "", address.port or 443), timeout=TIMEOUT)
+        )
+    except OSError as error:
+        raise connection_error(Server(url), error) from None
+
+
+def _with_token(server: Server, token: str) -> Login:
+    if not token.isascii() or not token.isprintable():
+        raise Refusal("this is not a token: it has more than one line, or characters that none has")
+    if token.startswith(TOKEN_PREFIX):
+        return Login(server, token)
+    return login_of(server, call(server, "POST", "/login", body={"id_token": token}), "")
+
+
+def _at_provider(server: Server, request: LoginRequest, tell: Callable[[str], None]) -> Login:
+    if (options := call(server, "GET", "/login")["provider"]) is None:
+        raise TokenNeeded("the server has no identity provider", where=server.url, fix="log in with a token")
+    provider = Provider(options)
+    tokens = provider.with_device(tell) if request.device else provider.with_browser(tell)
+    return login_of(server, call(server, "POST", "/login", body={"id_token": tokens.id_token}), tokens.refresh_token)

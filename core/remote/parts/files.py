@@ -1,0 +1,95 @@
+"""Exports, backups, restores and the trash of a server's environments; the files are on this computer."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from dataclasses import replace
+from pathlib import Path
+from urllib.parse import quote
+
+from core.api.home.backups import RestorePoint
+from core.api.home.foreground import Outcome
+from core.api.home.printer import Printer
+from core.api.home.prompts import Passphrase
+from core.api.home.trash import TrashListing
+from core.api.team.interface import SNAPSHOT_PREFIX
+from core.engine.step import Report
+from core.remote.client import Client, path_of
+from core.remote.tasks import Reporting, Tasks
+from core.store.home import require_new_file
+
+UPLOAD_PREFIX = "upload:"
+"""Begins the `file` of a restore point that was sent to the server."""
+
+
+class ServerFiles:
+    """The calls of `TransferApi` and `RestoresApi` that name an environment."""
+
+    def __init__(self, client: Client, tasks: Tasks) -> None:
+        self._client, self._tasks = client, tasks
+
+    async def export(self, environment: str, file: Path, passphrase: Passphrase) -> str:
+        return await self._download(environment, file, passphrase, Reporting(), kind="export")
+
+    async def backup(
+        self, target: str, file: Path, passphrase: Passphrase, report: Report, *, with_volumes: bool = False
+    ) -> str:
+        environment, _, component = target.rstrip("/").partition("/")
+        request = {"kind": "backup", "component": component, "volumes": with_volumes}
+        return await self._download(environment, file, passphrase, Reporting(report), **request)
+
+    async def _download(
+        self, environment: str, file: Path, passphrase: Passphrase, printer: Printer, **request: object
+    ) -> str:
+        from core.environment.backups.exporting import describe_file
+
+        await self._client.get(path_of(environment), dict)
+        require_new_file(file)
+        body = {**request, "passphrase": await passphrase()}
+        await self._tasks.download(path_of(environment, "exports"), body, file, printer)
+        return describe_file(environment, file)
+
+    async def sent(self, point: RestorePoint) -> RestorePoint:
+        """The same point after its file was sent, once for the calls that follow."""
+        return replace(point, file=Path(f"{UPLOAD_PREFIX}{await self._tasks.upload(point.file)}"))
+
+    async def describe_restore(
+        self, point: RestorePoint, accepted: Collection[str] = (), *, roll_back: bool = False
+    ) -> Sequence[str]:
+        path = path_of(point.environment, "restore", "consequences")
+        return await self._client.post(path, list[str], _restoring(point, accepted, roll_back))
+
+    async def restore(
+        self, point: RestorePoint, printer: Printer, accepted: Collection[str] = (), *, roll_back: bool = False
+    ) -> Outcome:
+        return await self._tasks.run(
+            path_of(point.environment, "restore"), _restoring(point, accepted, roll_back), printer
+        )
+
+    async def describe_recovery(self, environment: str, cluster: str, accepted: Collection[str] = ()) -> Sequence[str]:
+        body = {"cluster": cluster, "accept_losses": list(accepted)}
+        return await self._client.post(path_of(environment, "recovery", "consequences"), list[str], body)
+
+    async def recover(
+        self, environment: str, cluster: str, printer: Printer, accepted: Collection[str] = ()
+    ) -> Outcome:
+        return await self._tasks.run(
+            path_of(environment, "recovery"), {"cluster": cluster, "accept_losses": list(accepted)}, printer
+        )
+
+    async def trash(self) -> list[TrashListing]:
+        return await self._client.get("/trash", list[TrashListing])
+
+    async def restore_from_trash(self, name: str) -> str:
+        return await self._client.message("POST", f"/trash/{quote(name, safe='')}/restore")
+
+    async def delete_from_trash(self, name: str) -> None:
+        await self._client.message("DELETE", f"/trash/{quote(name, safe='')}")
+
+
+def _restoring(point: RestorePoint, accepted: Collection[str], roll_back: bool) -> dict[str, object]:
+    if str(point.file).startswith(SNAPSHOT_PREFIX):
+        source = {"snapshot": str(point.file).partition("/")[2]}
+    else:
+        source = {"upload": str(point.file).removeprefix(UPLOAD_PREFIX), "passphrase": point.passphrase}
+    return {**source, "volumes": point.with_volumes, "roll_back": roll_back, "accept_losses": list(accepted)}

@@ -1,0 +1,169 @@
+"""Plans and runs on a server; a run is a task there."""
+
+from __future__ import annotations
+
+import builtins
+from collections.abc import AsyncGenerator, Awaitable, Callable, Collection, Mapping, Sequence
+from contextlib import aclosing
+from functools import partial
+
+from core.api.home.foreground import Outcome
+from core.api.home.maintenance import Destination, Retention
+from core.api.home.plans import Plan
+from core.api.home.printer import Printer
+from core.api.home.prompts import Prompts
+from core.api.home.runs import Preview, RunRecord
+from core.api.status import DeploymentStatus, EnvironmentStatus, ReportLine
+from core.api.team.tasks import StoredPlan
+from core.engine.consent import CONSENT_NOT_REQUIRED, Consent, NotAccepted
+from core.engine.events import Event, decode
+from core.engine.step import Loss
+from core.remote.client import Client, path_of
+from core.remote.tasks import Tasks
+from core.support.errors import NotFound, Refusal
+
+
+def _action(environment: str, place: str, action: str) -> tuple[str, dict[str, object]]:
+    component, _, part = place.partition("/")
+    return path_of(environment, "components", component, "actions", action), {"part": part}
+
+
+class ServerRuns:
+    """Implements `RunsApi`."""
+
+    def __init__(self, client: Client, tasks: Tasks) -> None:
+        self._client, self._tasks = client, tasks
+
+    async def losses(self, environment: str, component: str = "", action: str = "") -> Sequence[Loss]:
+        return await self._client.get(path_of(environment, "losses"), list[Loss], target=component, action=action)
+
+    async def deploy(self, environment: str, accepted: Sequence[str] = ()) -> None:
+        await self._tasks.start(path_of(environment, "deployments"), {"accept_losses": accepted})
+
+    async def act(self, environment: str, component: str, action: str, accepted: Sequence[str] = ()) -> None:
+        path, body = _action(environment, component, action)
+        await self._tasks.start(path, body | {"accept_losses": accepted})
+
+    async def cancel(self, environment: str) -> None:
+        await self._client.message("POST", path_of(environment, "live-run", "cancel"))
+
+    async def pause(self, environment: str) -> None:
+        await self._client.message("POST", path_of(environment, "live-run", "pause"))
+
+    async def resume(self, environment: str) -> None:
+        await self._client.message("POST", path_of(environment, "live-run", "resume"))
+
+    async def list(self, environment: str) -> builtins.list[DeploymentStatus]:
+        return await self._client.get(path_of(environment, "runs"), list[DeploymentStatus])
+
+    async def preview(self, environment: str) -> Preview:
+        return await self._client.get(path_of(environment, "preview"), Preview)
+
+    async def events(self, environment: str) -> AsyncGenerator[Event]:
+        async with aclosing(self._client.resumed_events(path_of(environment, "live-run"))) as events:
+            async for event in events:
+                if event.name == "run":
+                    yield decode(event.content)
+
+    async def record(self, environment: str, number: int) -> RunRecord:
+        if not 0 < number < 2**53:
+            raise NotFound(f"there is no deployment {number} in environment {environment}")
+        return await self._client.get(path_of(environment, "runs", number), RunRecord)
+
+    async def component_lines(self, environment: str, component: str) -> Sequence[ReportLine]:
+        return await self._client.get(path_of(environment, "components", component, "report"), list[ReportLine])
+
+    async def destroy(self, environment: str) -> None:
+        await self._tasks.start(path_of(environment, "destruction"))
+
+    async def removal(self, environment: str, action: str = "destroy") -> Sequence[str]:
+        return await self._client.get(path_of(environment, "consequences", action), list[str])
+
+    async def abandon(self, environment: str) -> str:
+        return await self._client.message("POST", path_of(environment, "abandonment"))
+
+
+class ServerPlans:
+    """Implements `PlansApi`; the server stores each plan."""
+
+    def __init__(self, client: Client) -> None:
+        self._client = client
+
+    async def deployment(self, environment: str, take_over: Collection[str] = (), only: Collection[str] = ()) -> Plan:
+        return await self._plan(environment, take_over=list(take_over), only=list(only))
+
+    async def action(self, environment: str, place: str, name: str) -> Plan:
+        return await self._plan(environment, action=name, target=place)
+
+    async def _plan(self, environment: str, **request: object) -> Plan:
+        stored = await self._client.post(path_of(environment, "plans"), StoredPlan, request)
+        return Plan(stored.steps, stored.simulated, stored.id)
+
+
+class ServerForeground:
+    """The runs of `ForegroundApi` and `MaintenanceApi`; the command only follows them."""
+
+    def __init__(self, client: Client, tasks: Tasks, prompts: Prompts | None) -> None:
+        self._client, self._tasks, self._prompts = client, tasks, prompts
+        self._runs = ServerRuns(client, tasks)
+
+    async def deploy(
+        self,
+        environment: str,
+        printer: Printer,
+        take_over: Collection[str] = (),
+        consent: Consent = CONSENT_NOT_REQUIRED,
+        only: Collection[str] = (),
+    ) -> Outcome:
+        body = {"take_over": list(take_over), "only": list(only)}
+        losses = partial(self._runs.losses, environment)
+        return await self.run_asking(
+            environment, path_of(environment, "deployments"), body, printer, consent, losses=losses
+        )
+
+    async def act(
+        self, environment: str, component: str, name: str, printer: Printer, consent: Consent = CONSENT_NOT_REQUIRED
+    ) -> Outcome:
+        losses = partial(self._runs.losses, environment, component, name)
+        return await self.run_asking(
+            environment, *_action(environment, component, name), printer, consent, losses=losses
+        )
+
+    async def run_asking(
+        self,
+        environment: str,
+        path: str,
+        body: Mapping[str, object],
+        printer: Printer,
+        consent: Consent,
+        *,
+        losses: Callable[[], Awaitable[Sequence[Loss]]],
+    ) -> Outcome:
+        """As in the home: at a terminal the user is asked for losses, unless the environment is protected."""
+        body = body | {"accept_any_loss": not consent.needed and self._prompts is None}
+        try:
+            return await self._tasks.run(path, body | {"accept_losses": sorted(consent.names)}, printer)
+        except NotAccepted:
+            if self._prompts is None or (await self._client.get(path_of(environment), EnvironmentStatus)).protected:
+                raise
+            missing = Consent(consent.names, needed=True).missing(await losses())
+            names = consent.names | {*await self._prompts.losses(missing)} if missing else consent.names
+            if not missing or Consent(names, needed=True).missing(missing):
+                raise
+        return await self._tasks.run(path, body | {"accept_losses": sorted(names)}, printer)
+
+    async def destroy(self, environment: str, printer: Printer) -> Outcome:
+        return await self._tasks.run(path_of(environment, "destruction"), None, printer)
+
+    async def maintain(
+        self, environment: str, printer: Printer, keep: Retention, destination: Destination | None = None
+    ) -> Outcome:
+        if destination is not None:
+            fix = "leave out --to, or use `gondolier backup`"
+            raise Refusal("the server writes its backups where its settings say", where=environment, fix=fix)
+        return await self._tasks.run(
+            path_of(environment, "maintenance"), {"keep": keep.count, "days": int(keep.days)}, printer
+        )
+
+    async def rotate(self, environment: str, cluster: str, keys: str, printer: Printer) -> Outcome:
+        return await self._tasks.run(path_of(environment, "rotation"), {"keys": keys, "cluster": cluster}, printer)

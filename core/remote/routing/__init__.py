@@ -1,0 +1,4 @@
+"""Sends each call to the home if that has the environment, and otherwise to the server.
+
+Lists have both. While the server is away, they keep what it last said, and the home's own environments work as ever.
+"""

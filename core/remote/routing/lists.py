@@ -1,0 +1,200 @@
+"""The parts that list what the home and the server have, together."""
+
+from __future__ import annotations
+
+import asyncio
+import builtins
+import time
+from collections.abc import Awaitable, Callable, Iterable, Sequence
+from dataclasses import replace
+from typing import Generic, TypeVar
+
+from core.api.home.environments import EnvironmentsApi
+from core.api.objects import ClusterRef
+from core.api.operations import JournalEntry, JournalQuery, Result
+from core.api.status import EnvironmentStatus
+from core.model.schema.guardrails import Guardrail, Guardrails, matches
+from core.operations.connections import ClusterClient, ClusterConnections
+from core.operations.home import GuardState, JournalWriter, NewEntry
+from core.remote.parts.environments import Overview, ServerEnvironments
+from core.remote.routing.places import Places, Routed
+from core.support.errors import Trouble
+
+T = TypeVar("T")
+
+_WAIT_SECONDS = 3.0
+"""How long a list waits for the server, once; from then on it does not wait until the server has answered again."""
+
+_JOURNAL_SECONDS = 5
+"""How often a timeline reads the server's journal."""
+
+_ON_SERVER = 0
+"""The id of an entry that the server writes itself."""
+
+
+class LastAnswer(Generic[T]):
+    """An answer of the server that stands in while it is away; `trouble` then says why."""
+
+    def __init__(self, ask: Callable[[], Awaitable[T]], nothing: T) -> None:
+        self._ask, self.answer = ask, nothing
+        self._asking: asyncio.Task[None] | None = None
+        self.trouble = ""
+
+    async def read(self) -> T:
+        if self._asking is None or self._asking.done():
+            self._asking = asyncio.create_task(self._update())
+        await asyncio.wait([self._asking], timeout=0.05 if self.trouble else _WAIT_SECONDS)
+        if self._asking.done():
+            self._asking.result()
+        else:
+            self.trouble = self.trouble or "the server is slow to answer"
+        return self.answer
+
+    async def _update(self) -> None:
+        try:
+            self.answer, self.trouble = await self._ask(), ""
+        except Trouble as trouble:
+            self.trouble = str(trouble)
+
+    def close(self) -> None:
+        if self._asking is not None:
+            self._asking.cancel()
+
+
+class AllEnvironments(Routed):
+    """Implements `EnvironmentsApi`."""
+
+    def __init__(
+        self,
+        places: Places,
+        own: EnvironmentsApi,
+        held: ServerEnvironments,
+        listed: LastAnswer[builtins.list[EnvironmentStatus]],
+    ) -> None:
+        super().__init__(places, own, held)
+        self._listed = listed
+        self._hidden: builtins.list[str] = []
+
+    async def list(self) -> builtins.list[EnvironmentStatus]:
+        own, held = await asyncio.gather(self._own.list(), self._listed.read())
+        statuses = {status.environment: status for status in (*held, *own)}
+        self._hidden = [status.environment for status in held if not statuses[status.environment].server]
+        return [statuses[name] for name in sorted(statuses)]
+
+    def troubles(self) -> Sequence[str]:
+        hidden = (f"the server has an environment {name}, too: this home's own is used" for name in self._hidden)
+        return [*filter(None, [self._listed.trouble]), *hidden]
+
+    def refresh(self) -> None:
+        self._own.refresh()
+        self._held.refresh()
+
+
+class AllConnections:
+    """Implements `ClusterConnections` for the clusters of all environments."""
+
+    def __init__(
+        self,
+        places: Places,
+        own: Callable[[], ClusterConnections],
+        held: ClusterConnections,
+        listed: Callable[[], Awaitable[Sequence[ClusterRef]]],
+    ) -> None:
+        self._places, self._held, self._listed = places, held, listed
+        self._open_own = own
+        self._own: ClusterConnections | None = None
+
+    async def clusters(self) -> Sequence[ClusterRef]:
+        names = await self._places.names()
+        own = await self._opened().clusters() if names else []
+        return [*own, *(ref for ref in await self._listed() if ref.environment not in names)]
+
+    async def client(self, ref: ClusterRef) -> ClusterClient:
+        return await (self._opened() if await self._places.is_here(ref.environment) else self._held).client(ref)
+
+    async def close(self) -> None:
+        await self._held.close()
+        if self._own is not None:
+            await self._own.close()
+
+    def _opened(self) -> ClusterConnections:
+        self._own = self._own or self._open_own()
+        return self._own
+
+
+class AllGuards:
+    """Implements `GuardState`: the user's guardrails apply everywhere, the server's to its environments."""
+
+    def __init__(
+        self, places: Places, own: GuardState, held: ServerEnvironments, overview: LastAnswer[Overview]
+    ) -> None:
+        self._places, self._own, self._held, self._overview = places, own, held, overview
+
+    async def read_only(self) -> frozenset[str]:
+        return await self._own.read_only() | await self._held_read_only()
+
+    async def read_only_among(self, places: Iterable[str]) -> frozenset[str]:
+        wanted = frozenset(places)
+        is_elsewhere = any([not await self._places.is_here(place) for place in wanted])
+        return await self._own.read_only_among(wanted) | (
+            wanted & await self._held_read_only() if is_elsewhere else set()
+        )
+
+    async def _held_read_only(self) -> frozenset[str]:
+        return frozenset((await self._overview.read()).read_only) - {*await self._places.names()}
+
+    async def set_read_only(self, place: str, on: bool) -> None:
+        await (self._own if await self._places.is_here(place) else self._held).set_read_only(place, on)
+
+    async def guardrails(self) -> Guardrails:
+        own, overview = await self._own.guardrails(), await self._overview.read()
+        held = {*overview.environments} - {*await self._places.names()}
+        rules = (rule for rule in overview.guardrails.rules for rule in _within(rule, held))
+        return replace(own, rules=(*own.rules, *rules))
+
+    async def status(self, place: str) -> EnvironmentStatus:
+        if await self._places.is_here(place):
+            return await self._own.status(place)
+        return await self._held.guard_status(place)
+
+
+def _within(rule: Guardrail, environments: set[str]) -> list[Guardrail]:
+    """The rule for these environments alone; none if it is about none of them."""
+    places = [pattern.partition("/") for pattern in rule.clusters or ("*",)]
+    clusters = [
+        f"{name}{slash}{rest}"
+        for name in sorted(environments)
+        for pattern, slash, rest in places
+        if matches([pattern], [name])
+    ]
+    return [replace(rule, clusters=tuple(clusters))] if clusters else []
+
+
+class AllJournals:
+    """Implements `JournalWriter`. What is done in a server's cluster is recorded there, by its proxy."""
+
+    def __init__(self, places: Places, own: JournalWriter, held: ServerEnvironments) -> None:
+        self._places, self._own, self._held = places, own, held
+
+    async def find(self, query: JournalQuery) -> Sequence[JournalEntry]:
+        own = await self._own.find(query)
+        if query.environment and await self._places.is_here(query.environment):
+            return own
+        held = await self._held.journal(query)
+        # A move copies the entries.
+        copied = {(entry.started, entry.action) for entry in held}
+        entries = sorted(
+            (*held, *(entry for entry in own if (entry.started, entry.action) not in copied)),
+            key=lambda entry: -entry.started,
+        )
+        return entries[: query.most] if query.most >= 0 else entries
+
+    async def begin(self, entry: NewEntry) -> int:
+        return await self._own.begin(entry) if await self._places.is_here(entry.environment) else _ON_SERVER
+
+    async def end(self, entry_id: int, result: Result, text: str, error: str) -> None:
+        if entry_id != _ON_SERVER:
+            await self._own.end(entry_id, result, text, error)
+
+    async def version(self) -> object:
+        return await self._own.version(), time.monotonic() // _JOURNAL_SECONDS

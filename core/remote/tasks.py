@@ -1,0 +1,135 @@
+"""Submits tasks, follows them, and cancels the one that a command is waiting for."""
+
+from __future__ import annotations
+
+import asyncio
+import uuid
+from collections.abc import AsyncGenerator
+from contextlib import aclosing, suppress
+from pathlib import Path
+from typing import cast
+
+from core.api.home.foreground import Outcome
+from core.api.home.printer import Printer
+from core.api.status import ReportLine
+from core.api.team.errors import error_of
+from core.api.team.tasks import ACTIVE, Task
+from core.engine.step import Level, Report
+from core.remote.client import Client, Patience, path_of
+from core.store.keys import open_private_file
+from core.support.errors import NotFound, Refusal, Trouble, Unreachable
+
+_SUBMIT_SECONDS = 10.0
+"""How long a request is repeated whose answer may have been lost."""
+
+
+class Tasks:
+    """The tasks of one backend."""
+
+    def __init__(self, client: Client) -> None:
+        self._client = client
+        self._awaited: Task | None = None
+
+    async def submit(self, path: str, body: object = None) -> Task:
+        """The idempotency key makes it safe to ask again."""
+        key, patience = str(uuid.uuid4()), Patience(_SUBMIT_SECONDS)
+        while True:
+            try:
+                return await self._client.send("POST", path, Task, body, key=key)
+            except Unreachable as error:
+                await patience.wait(error)
+
+    async def run(self, path: str, body: object, printer: Printer) -> Outcome:
+        """Submit a task and print its report; raises the error that it ends with, as a local run does."""
+        return await self.wait_for(await self.submit(path, body), printer)
+
+    async def wait_for(self, task: Task, printer: Printer) -> Outcome:
+        self._awaited = task
+        try:
+            if ahead := await self._ahead_of(task):
+                waiting = ", ".join(f"{other.action} by {other.owner}" for other in ahead)
+                printer.line("", "", "info", f"task {task.id} waits for {waiting}")
+            return await self.follow(task.environment, task.id, printer)
+        finally:
+            self._awaited = None
+
+    async def start(self, path: str, body: object = None) -> None:
+        """Submit a task, and return once its run has begun or it has to wait for another; raises its refusal."""
+        task = await self.submit(path, body)
+        if not await self._ahead_of(task):
+            async with aclosing(self._report(task.environment, task.id)) as report:
+                if isinstance(first := await anext(report), Task) and first.run is None:
+                    raise error_of(first.failure) if first.failure else Refusal(first.message, where=task.environment)
+
+    async def follow(self, environment: str, number: int, printer: Printer) -> Outcome:
+        async with aclosing(self._report(environment, number)) as report:
+            async for line in report:
+                if isinstance(line, Task):
+                    return outcome_of(line)
+                printer.line(line.component, line.target, line.level, line.text)
+        raise AssertionError("a report ends with its task")
+
+    async def _report(self, environment: str, number: int) -> AsyncGenerator[ReportLine | Task]:
+        try:
+            async with aclosing(self._client.resumed_events(path_of(environment, "tasks", number, "report"))) as events:
+                async for event in events:
+                    decode = self._client.decode
+                    yield decode(event.content, Task) if event.name == "end" else decode(event.content, ReportLine)
+        except Unreachable as error:
+            error.fix = f"the task goes on; `gondolier tasks {environment} {number}` follows it"
+            raise
+
+    async def _ahead_of(self, task: Task) -> list[Task]:
+        """Only a courtesy: a token for one action may not see the queue."""
+        with suppress(Refusal, NotFound, Unreachable):
+            tasks = await self._client.get(path_of(task.environment, "tasks"), list[Task])
+            return [other for other in reversed(tasks) if other.state in ACTIVE and other.id < task.id]
+        return []
+
+    async def cancel(self) -> bool:
+        """Cancel the task that is being waited for; False if there is none, or if the server cannot be told."""
+        if (task := self._awaited) is None:
+            return False
+        try:
+            await self._client.send("DELETE", path_of(task.environment, "tasks", task.id), Task)
+        except Trouble:
+            return False
+        return True
+
+    async def download(self, path: str, body: object, file: Path, printer: Printer) -> Task:
+        """Run a task that writes a file, and save that."""
+        task = await self.submit(path, body)
+        if not (outcome := await self.wait_for(task, printer)).good:
+            raise Trouble(outcome.message, where=task.environment)
+        async with self._client.request("GET", path_of(task.environment, "tasks", task.id, "file"), {}) as response:
+            with open_private_file(file.absolute()) as target:
+                async for chunk in response.content.iter_any():
+                    await asyncio.to_thread(target.write, chunk)
+        return task
+
+    async def upload(self, file: Path) -> str:
+        """Send a file; returns its id."""
+        with file.open("rb") as content:
+            async with self._client.request(
+                "POST", "/uploads", {"Content-Type": "application/octet-stream"}, data=content
+            ) as response:
+                return self._client.decode(await response.read(), dict[str, str])["id"]
+
+
+def outcome_of(task: Task) -> Outcome:
+    if task.failure is not None:
+        raise error_of(task.failure)
+    return Outcome("failed" if task.state == "interrupted" else task.state, task.message, task.simulated)
+
+
+class Reporting:
+    """A `Printer` for a call that has only a `Report`."""
+
+    def __init__(self, report: Report = lambda text, level="info": None) -> None:
+        self._report = report
+
+    def line(self, component: str, machine: str, level: str, text: str) -> None:
+        self._report(text, cast("Level", level))
+
+    def end(self, state: str, message: str, *, simulated: bool = False) -> None:
+        """The call returns its message."""
