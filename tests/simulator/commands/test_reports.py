@@ -19,6 +19,7 @@ from core.backend.maintenance.artifacts import ArtifactFiles
 from core.backend.maintenance.orphans import Orphans
 from core.cli.main import main
 from tests.manual.pages import ROOT, section
+from tests.server.commands import TEAM_COMMANDS
 from tests.simulator.home import Home, document
 from tests.simulator.lab import deployed
 from tests.unit.cli.test_habits import WITHOUT_JSON
@@ -203,7 +204,7 @@ def test_every_command_prints_nothing_but_json(home: Home, monkeypatch: pytest.M
         texts = ended.stdout.splitlines() if line.split()[0] in _RUNS else [ended.stdout]
         words = max((words for words in COMMANDS if f"{line} ".startswith(f"{words} ")), key=len)
         answers[words] = [json.loads(text) for text in texts][-1]
-    assert answers.keys() == COMMANDS.keys() - WITHOUT_JSON.keys() - _ELSEWHERE
+    assert answers.keys() == COMMANDS.keys() - WITHOUT_JSON.keys() - _ELSEWHERE - TEAM_COMMANDS
     page = section("docs/reference/cli.md", "JSON")
     results = {words: answer for words, answer in answers.items() if "message" in answer}
     assert [(words, key) for words, answer in results.items() for key in answer if f"`{key}" not in page] == []
