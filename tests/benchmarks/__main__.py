@@ -18,6 +18,7 @@ PARTS = (
     "bench_simulated",
     "bench_simulated_api",
     "bench_simulator",
+    "bench_server",
     "bench_kube",
     "bench_gateway",
     "bench_cluster",
