@@ -11,7 +11,8 @@ from urllib.parse import urlsplit
 
 from pydantic import AfterValidator, BeforeValidator, Field, ValidationError, model_validator
 
-from core.api.team.access import ACTION_ROLES, ROLES, Permission, Role
+from core.actions.roles import ACTION_ROLES
+from core.api.team.access import ROLES, Permission, Role
 from core.model.base import Boolean, Declared, Integer, NonEmpty, dotted_path
 from core.model.parsing.toml import parse_toml
 from core.model.schema.secret import SecretReference

@@ -122,7 +122,9 @@ async def compare(server: Server, refs: Sequence[ClusterRef], count: int) -> Non
         await asyncio.gather(*(writer.create(MAPS, {"metadata": {"name": "changing"}}) for writer in writers))
         print(f"a change, direct:             {await measure_delays(direct, refs, writers)}")
         print(f"a change, through the server: {await measure_delays(served, refs, writers)}")
-        pod = (await writers[0].get("/api/v1/namespaces/default/pods"))["items"][0]["metadata"]["name"]
+        pod = server.admin("GET", f"//clusters/{refs[0]}/api/v1/namespaces/default/pods")["items"][0]["metadata"][
+            "name"
+        ]
         with server.admin.request("GET", f"//clusters/{refs[0]}/api/v1/namespaces/default/pods/{pod}/log", stream=True):
             print(f"the same beside a log that is not read: {await measure_delays(served, refs, writers)}")
             print(f"the server's memory: {memory(server):.0f} MB")

@@ -9,7 +9,7 @@ import pytest
 from pydantic import BaseModel
 
 from core.actions import COMPONENT_ACTIONS
-from core.api.team.access import ACTION_ROLES
+from core.actions.roles import ACTION_ROLES
 from core.server.settings import Backup, Grant, Job, Oidc, ServerSettings, Webhook, read_server_settings
 from tests.manual.pages import PAGES, ROOT, blocks, section, table_rows
 

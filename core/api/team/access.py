@@ -5,8 +5,6 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Literal, get_args
 
-from core.actions import COMPONENT_ACTIONS
-
 Role = Literal["view", "operate", "change", "own"]
 ROLES: tuple[Role, ...] = get_args(Role)
 """Each role includes those before it."""
@@ -19,13 +17,6 @@ PINNED_NAME = "gondolier-server"
 
 COUNT_ACTIONS = ("set-workers", "set-gateways", "set-replicas")
 
-ACTION_ROLES: dict[str, Role] = {
-    "view": "view",
-    **dict.fromkeys((*COMPONENT_ACTIONS, *COUNT_ACTIONS, "cancel", "maintain"), "operate"),
-    **dict.fromkeys(("plan", "deploy", "approve"), "change"),
-    **dict.fromkeys(("destroy", "abandon", "read-only", "rotate", "restore", "export", "ssh", "emergency"), "own"),
-}
-"""All that can be done with an environment, and the role that it needs."""
 
 TokenKind = Literal["token", "person", "job"]
 """Created by an administrator, or for the login of a person or a CI job."""

@@ -6,7 +6,8 @@ from dataclasses import asdict
 
 import click
 
-from core.api.team.access import ACTION_ROLES, ROLES, Permission, Role
+from core.actions.roles import ACTION_ROLES
+from core.api.team.access import ROLES, Permission, Role
 from core.cli.arguments import Choice, complete_environment, period
 from core.cli.command_group import HelpGroup
 from core.cli.output import clock, columns, print_data, say

@@ -42,7 +42,7 @@ class ServerRuns:
 
     async def act(self, environment: str, component: str, action: str, accepted: Sequence[str] = ()) -> None:
         path, body = _action(environment, component, action)
-        await self._tasks.start(path, body | {"accept_losses": accepted})
+        await self._tasks.start(path, {**body, "accept_losses": accepted})
 
     async def cancel(self, environment: str) -> None:
         await self._client.message("POST", path_of(environment, "live-run", "cancel"))
@@ -140,9 +140,9 @@ class ServerForeground:
         losses: Callable[[], Awaitable[Sequence[Loss]]],
     ) -> Outcome:
         """As in the home: at a terminal the user is asked for losses, unless the environment is protected."""
-        body = body | {"accept_any_loss": not consent.needed and self._prompts is None}
+        body = {**body, "accept_any_loss": not consent.needed and self._prompts is None}
         try:
-            return await self._tasks.run(path, body | {"accept_losses": sorted(consent.names)}, printer)
+            return await self._tasks.run(path, {**body, "accept_losses": sorted(consent.names)}, printer)
         except NotAccepted:
             if self._prompts is None or (await self._client.get(path_of(environment), EnvironmentStatus)).protected:
                 raise
@@ -150,7 +150,7 @@ class ServerForeground:
             names = consent.names | {*await self._prompts.losses(missing)} if missing else consent.names
             if not missing or Consent(names, needed=True).missing(missing):
                 raise
-        return await self._tasks.run(path, body | {"accept_losses": sorted(names)}, printer)
+        return await self._tasks.run(path, {**body, "accept_losses": sorted(names)}, printer)
 
     async def destroy(self, environment: str, printer: Printer) -> Outcome:
         return await self._tasks.run(path_of(environment, "destruction"), None, printer)

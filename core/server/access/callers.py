@@ -7,7 +7,8 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
 
-from core.api.team.access import ACTION_ROLES, ROLES, Identity, Permission, Role, Token
+from core.actions.roles import ACTION_ROLES
+from core.api.team.access import ROLES, Identity, Permission, Role, Token
 from core.api.team.errors import LoginRequired, NotAllowed
 from core.server.settings import Job, ServerSettings
 from core.server.state.tokens import TokenRecord

@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from core.api.team.access import ACTION_ROLES, Identity, Permission
+from core.actions.roles import ACTION_ROLES
+from core.api.team.access import Identity, Permission
 from core.api.team.errors import TooMany
 from core.server.access.callers import Caller
 from core.server.limits import RateLimit
