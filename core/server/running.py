@@ -47,8 +47,10 @@ def run_server(host: str, port: int, tell: Callable[[str], None]) -> None:
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(message)s")
     for library in ("uvicorn", "asyncssh", "keystoneauth", "openstack"):
         logging.getLogger(library).setLevel(logging.WARNING)
+    # It warns of each write to a client that has just left.
+    logging.getLogger("asyncio").setLevel(logging.ERROR)
     worker = Worker()
-    with closing(Service(worker)) as service, _only_server(service), _listen(host, port) as listener:
+    with closing(Service(worker)) as service, _only_server(service), listen(host, port) as listener:
         service.state.secrets.prepare()
         certificate = Certificate(service.state.directory, service.settings, () if _is_wildcard(host) else (host,))
         url = _url(host, listener.getsockname()[1])
@@ -95,13 +97,17 @@ def _only_server(service: Service) -> Iterator[None]:
         yield
 
 
-def _listen(host: str, port: int) -> socket.socket:
+def listen(host: str, port: int) -> socket.socket:
     try:
         family = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)[0][0]
-        return socket.create_server((host, port), family=family, backlog=1024)
+        listener = socket.create_server((host, port), family=family, backlog=1024)
     except OSError as error:
         reason = os.strerror(error.errno) if error.errno and error.errno > 0 else error.strerror
         raise Refusal(f"cannot listen there: {reason}", where=f"{host}:{port}", fix="choose another --listen") from None
+    # Connections inherit this. asyncio sets it only for sockets that name their protocol (`base_events._set_nodelay`),
+    # and without it each answer's body waits 40 ms for the acknowledgement of its headers.
+    listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    return listener
 
 
 def _is_wildcard(host: str) -> bool:

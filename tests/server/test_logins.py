@@ -168,7 +168,7 @@ def test_nobody_gets_anothers_name(empty: Server, provider: Provider, tmp_path: 
     for subject, name in (("2", "ada"), ("3", "api:root\r\n"), ("1", "renamed")):
         provider.person |= {"sub": subject, "preferred_username": name}
         names.append(log_in(empty, tmp_path).identity()[1].name)
-    assert re.fullmatch(r"ada-\w{8} token-root- ada", " ".join(names))
+    assert re.fullmatch(r"ada-\w{8} api-root- ada", " ".join(names))
 
 
 def test_a_person_without_a_role_is_told_so(empty: Server, provider: Provider, tmp_path: Path) -> None:

@@ -1,7 +1,8 @@
-"""Roles, the requests of the proxy, rates, the time of the nightly tasks, and mistakes in the settings."""
+"""Roles, the requests of the proxy, rates, the time of the nightly tasks, the socket, and mistakes in the settings."""
 
 from __future__ import annotations
 
+import socket
 from datetime import datetime
 from pathlib import Path
 
@@ -13,6 +14,7 @@ from core.api.team.errors import TooMany
 from core.server.access.callers import Caller
 from core.server.limits import RateLimit
 from core.server.proxy.requests import parse_request
+from core.server.running import listen
 from core.server.settings import read_server_settings
 from core.server.upkeep import last_night
 from core.support.errors import Refusal
@@ -66,6 +68,15 @@ def test_a_role_on_one_component_is_none_in_its_environment() -> None:
 def test_a_request_to_a_cluster_is_named_as_in_the_console(line: str, action: str, subject: str) -> None:
     request = parse_request(*line.split())
     assert (request.action, request.subject) == (action, subject)
+
+
+def test_a_connection_sends_without_waiting_for_acknowledgements() -> None:
+    with (
+        listen("127.0.0.1", 0) as listener,
+        socket.create_connection(listener.getsockname()),
+        listener.accept()[0] as connection,
+    ):
+        assert connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY)
 
 
 def test_a_rate_allows_a_burst_and_then_its_pace_for_each_key() -> None:
