@@ -63,7 +63,7 @@ _SECTIONS = {
         "logout": "team.logins:logout",
         "tokens": "team.tokens:tokens",
         "move": "team.environments:move",
-        "secrets": "team.environments:secrets",
+        "send": "team.environments:send",
         "plans": "team.plans:plans",
         "approve": "team.plans:approve",
         "tasks": "team.plans:tasks",

@@ -9,11 +9,11 @@ from pathlib import Path
 from typing import Annotated, Any, Self, TypeVar
 from urllib.parse import urlsplit
 
-from pydantic import AfterValidator, BeforeValidator, Field, ValidationError, model_validator
+from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field, ValidationError, model_validator
 
 from core.actions.roles import ACTION_ROLES
 from core.api.team.access import ROLES, Permission, Role
-from core.model.base import Boolean, Declared, Integer, NonEmpty, dotted_path
+from core.model.base import Boolean, Integer, NonEmpty, dotted_path
 from core.model.parsing.toml import parse_toml
 from core.model.schema.secret import SecretReference
 from core.model.schema.strings import FilePath, Line
@@ -55,7 +55,11 @@ Name = Annotated[str, Field(pattern=f"^{NAME}$")]
 Action = Annotated[str, AfterValidator(_action), Field(json_schema_extra={"enum": list(ACTION_ROLES)})]
 
 
-class Scope(Declared):
+class _Table(BaseModel):
+    model_config = ConfigDict(extra="forbid", frozen=True)
+
+
+class Scope(_Table):
     """A role in the environments that match a pattern; `actions`, if any, are the only ones that it allows."""
 
     environments: NonEmpty[Line]
@@ -90,7 +94,7 @@ class Job(Scope):
     ca: FilePath | None = None
 
 
-class Oidc(Declared):
+class Oidc(_Table):
     """The provider at which people log in; their groups are read again after each `session`."""
 
     issuer: Issuer
@@ -102,7 +106,7 @@ class Oidc(Declared):
     ca: FilePath | None = None
 
 
-class Grant(Declared):
+class Grant(_Table):
     """What the documents of some environments may use of the server's own."""
 
     environments: NonEmpty[Line]
@@ -116,7 +120,7 @@ class Grant(Declared):
     agent: Boolean = False
 
 
-class Backup(Declared):
+class Backup(_Table):
     """Where the backups of the server and of its environments go."""
 
     directory: FilePath
@@ -125,14 +129,14 @@ class Backup(Declared):
     every: Period = 300
 
 
-class Webhook(Declared):
+class Webhook(_Table):
     """Where events are posted; with a secret, each is signed."""
 
     url: Annotated[str, Field(pattern=r"^https?://\S+$")]
     secret_file: FilePath | None = None
 
 
-class ServerSettings(Declared):
+class ServerSettings(_Table):
     """All settings of a server; `administrators` are groups, `approval` are patterns of environments."""
 
     certificate: FilePath | None = None

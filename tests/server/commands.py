@@ -12,7 +12,7 @@ from tests.simulator.home import Home
 
 PASSPHRASE = "open sesame"
 TEAM_COMMANDS = {
-    *("login", "logout", "tokens", "tokens create", "tokens revoke", "secrets", "plans", "tasks", "server token"),
+    *("login", "logout", "tokens", "tokens create", "tokens revoke", "send", "plans", "tasks", "server token"),
     *("approve", "move", "server restore"),
 }
 """They need a server, so the tests of this folder check their JSON."""

@@ -100,7 +100,7 @@ async def test_a_colleagues_document_gets_no_file_of_this_computer(server: Serve
     senders = {Path(secret["name"]).name: secret["sender"] for secret in admin("GET", "/environments/bait/secrets")}
     assert senders == {"PRIVATE": "api:root", "CHOSEN": "api:carla"}
     home = server.user("dora", "own")
-    sent = await asyncio.to_thread(answer, home, f"secrets bait --send file:{tmp_path}/PRIVATE")
+    sent = await asyncio.to_thread(answer, home, f"send bait file:{tmp_path}/PRIVATE")
     assert "api:dora" in [secret["sender"] for secret in sent]
     admin("POST", "/environments/bait/abandonment")
 

@@ -1,4 +1,4 @@
-"""`gondolier move` and `gondolier secrets`."""
+"""`gondolier move` and `gondolier send`."""
 
 from __future__ import annotations
 
@@ -34,12 +34,10 @@ def move(environment: str, destination: str, as_json: bool) -> None:
 
 @click.command()
 @environment_argument
-@click.option(
-    "--send", "names", metavar="NAME", multiple=True, help="Replace file:PATH or env:VARIABLE with this computer's."
-)
+@click.argument("names", metavar="[file:PATH|env:VARIABLE]...", nargs=-1)
 @json_option
-def secrets(environment: str, names: tuple[str, ...], as_json: bool) -> None:
-    """List the files and variables that the server has for ENVIRONMENT; it never returns their content."""
+def send(environment: str, names: tuple[str, ...], as_json: bool) -> None:
+    """Replace secrets of ENVIRONMENT on the server with this computer's, and list the names of all that were sent."""
     stored = run(
         lambda backend: backend.team.send_secrets(environment, names) if names else backend.team.secrets(environment)
     )

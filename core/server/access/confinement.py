@@ -84,7 +84,7 @@ class Confinement(Surroundings):
     def _sent(self, kind: Kind, name: str) -> bytes | None:
         content = self._read(f"{kind}:{name}")
         if content is None and not self.is_granted(kind, name):
-            fix = f"`gondolier secrets {self._environment} --send {kind}:{name}` on the computer that has it"
+            fix = f"`gondolier send {self._environment} {kind}:{name}` on the computer that has it"
             raise Refusal(f"{name} was not sent to the server", fix=fix)
         return content
 

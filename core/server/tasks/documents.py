@@ -107,7 +107,7 @@ def store_sent_secrets(service: Service, caller: Caller, upload: Upload, documen
     sent = {name: upload.secrets[name] for name in secret_names(document) if name in upload.secrets}
     store_secrets(service, caller, record.name, record.id, {name: sent[name] for name in sent.keys() - kept})
     if ignored := sorted(kept & sent.keys()):
-        command = f"`gondolier secrets {record.name} --send NAME`"
+        command = f"`gondolier send {record.name} NAME`"
         return [f"the server keeps its own {', '.join(ignored)} – {command} replaces one"]
     return []
 
