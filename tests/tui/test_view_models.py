@@ -248,12 +248,15 @@ def test_the_overview_of_an_environment_repeats_no_condition() -> None:
     failed = replace(broken, status="False", message="kube-2 is down")
     summary = replace(ready, status="False", message="EtcdHealthy: kube-2 is down")
 
-    def words(*conditions: ConditionStatus) -> str:
-        changed = replace(environment, components=(replace(alpha, conditions=conditions),))
+    def words(*conditions: ConditionStatus, status: str = "ready") -> str:
+        changed = replace(environment, status=status, components=(replace(alpha, conditions=conditions),))
         return text(overview_lines(line_named("lab", Branch(changed, live=True)), None, 110, NOON, UNICODE))
 
     assert f"all {len(alpha.conditions) - 1} conditions hold" in words(*alpha.conditions)
     assert words(summary, failed, *others).count("kube-2 is down") == 1
+    during_a_run = words(summary, failed, *others, status="deploying")
+    assert f"not yet: {failed.type}" in during_a_run
+    assert "kube-2 is down" not in during_a_run
 
 
 def test_a_lost_environment_shows_age_and_reason() -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from datetime import datetime
 
-from core.api.status import NOTICES, ComponentStatus, EndpointStatus, EtcdStatus
+from core.api.status import LIVE_RUN, NOTICES, ComponentStatus, EndpointStatus, EtcdStatus
 from tui.objects.endpoints import endpoint_lines
 from tui.state.tree import TreeLine
 from tui.widgets.glyphs import TONE_OF, Glyphs
@@ -112,16 +112,20 @@ def _component_lines(line: TreeLine, width: int, glyphs: Glyphs) -> list[Line]:
     for component in environment.components:
         state = component_state(environment, component)
         prefix: Line = (glyphs.mark(state), Span(f" {cell(component.name, 18, glyphs.ellipsis)}", "strong"))
-        lines += wrap_text(
-            prefix, f"{component.kind}   {_condition_summary(component)}", width, "dim" if state == "ready" else "text"
-        )
+        summary = _condition_summary(component, is_running=environment.status in LIVE_RUN)
+        lines += wrap_text(prefix, f"{component.kind}   {summary}", width, "dim" if state == "ready" else "text")
     return lines
 
 
-def _condition_summary(component: ComponentStatus) -> str:
-    """The conditions that are not met, without `Ready`, which only summarizes the others."""
+def _condition_summary(component: ComponentStatus, *, is_running: bool) -> str:
+    """The conditions that are not met, without `Ready`, which only summarizes the others.
+
+    During a run they are only named: their messages advise repairs of what is still being built.
+    """
     conditions = [condition for condition in component.conditions if condition.type != "Ready"] or component.conditions
     broken = [condition for condition in conditions if condition.status != "True" or condition.type in NOTICES]
+    if is_running and (unmet := [condition.type for condition in broken if condition.status != "True"]):
+        return f"not yet: {', '.join(unmet)}"
     if broken:
         return "; ".join(f"{condition.type}: {condition.message or condition.reason}" for condition in broken)
     count = len(conditions)
