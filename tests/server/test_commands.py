@@ -128,7 +128,8 @@ def test_the_homes_own_environments_work_while_the_server_is_down(server: Server
     server.stop()
     try:
         assert [status["environment"] for status in json.loads(gondolier(home, "environments --json"))] == ["own"]
-        assert server.url in gondolier(home, "environments") and server.url in gondolier(home, "status lab", 1)
+        refused = f"{server.url}: the server does not answer: Connection refused"
+        assert refused in gondolier(home, "environments") and refused in gondolier(home, "status lab", 1)
         gondolier(home, "apply own.yaml")
         gondolier(home, "abandon own")
     finally:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import http.client
 import json
+import os
 import ssl
 import urllib.error
 import urllib.request
@@ -68,8 +69,14 @@ def connection_error(server: Server, error: object) -> Trouble:
     if isinstance(error, ssl.SSLCertVerificationError):
         fix = "if the server has a new one, ask its administrator for the command to log in again"
         return Untrusted(f"its certificate is not trusted: {error.verify_message}", where=server.url, fix=fix)
-    reason = getattr(error, "strerror", None) or str(error) or "timed out"
-    return Unreachable(f"the server does not answer: {reason}", where=server.url)
+    return Unreachable(f"the server does not answer: {_reason(error)}", where=server.url)
+
+
+def _reason(error: object) -> str:
+    """asyncio replaces the text of a failed `connect` with its address."""
+    if isinstance(error, OSError) and not isinstance(error, ssl.SSLError) and error.errno and error.errno > 0:
+        return os.strerror(error.errno)
+    return getattr(error, "strerror", None) or str(error) or "timed out"
 
 
 def call(
