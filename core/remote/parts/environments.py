@@ -36,6 +36,8 @@ class ServerEnvironments:
         self._latest: dict[str, EnvironmentStatus] = {}
         self._stream: asyncio.Task[None] | None = None
         self._refreshing: asyncio.Task[None] | None = None
+        # A console follows all environments at once, and would open a connection for each.
+        self._checking = asyncio.Semaphore(2)
 
     async def overview(self) -> Overview:
         return await self._client.get("/overview", Overview)
@@ -63,7 +65,8 @@ class ServerEnvironments:
         return await self._client.get("/journal", list[JournalEntry], **asdict(query) | {"most": most})
 
     async def changes(self, environment: str) -> AsyncGenerator[EnvironmentStatus]:
-        await self.get(environment)
+        async with self._checking:
+            await self.get(environment)
         queue = asyncio.Queue[EnvironmentStatus | Exception](1)
         self._readers[queue] = environment
         if self._stream is None or self._stream.done():
