@@ -57,7 +57,11 @@ async def _read_command(call: Call, line: str) -> str:
     if wrapper is None:
         return line
     await run_text(call, wrapper["before"])
-    text = (await call.stdin.readexactly(int(wrapper["size"]))).decode()
+    try:
+        text = (await call.stdin.readexactly(int(wrapper["size"]))).decode()
+    except (asyncio.IncompleteReadError, asyncssh.SignalReceived):
+        # The client has given up.
+        return ""
     if task := asyncio.current_task():
         task.set_name(text)
     return text
