@@ -2,8 +2,8 @@
 
 python -m tests.benchmarks.bench_server [CONSOLES [CLUSTERS]]
 
-A console is its backend with one live table, and through the server also the statuses of all environments. Nothing is
-painted: that takes the same time either way.
+A console is its backend with one live table. Nothing is painted: that takes the same time either way. The server's
+consoles follow the statuses of all environments throughout, so that the simulator has the same load in both cases.
 """
 
 from __future__ import annotations
@@ -13,12 +13,14 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
+from functools import partial
 from pathlib import Path
 from statistics import median, quantiles
 
 import psutil  # type: ignore[import-untyped]
+import requests
 
 from core.api.live.clusters import Listing
 from core.api.logs import LogQuery
@@ -36,8 +38,8 @@ from tests.server.serving import Server
 from tests.simulator.home import document
 from tests.simulator.lab import Lab
 
-CHANGES, PAUSE = 200, 0.12
-"""A table takes at most ten changes a second, so a quicker pace would measure that."""
+CHANGES, PAUSE = 300, 0.12
+"""A table takes at most ten changes a second, so a quicker pace would measure that. They outlast a probe's interval."""
 MAPS = "/api/v1/namespaces/default/configmaps"
 
 
@@ -62,8 +64,8 @@ class Delays:
             await asyncio.sleep(PAUSE)
 
     def __str__(self) -> str:
-        p95 = quantiles(self.measured, n=20)[-1]
-        return f"median {median(self.measured):.1f} ms, p95 {p95:.1f} ms ({len(self.measured)} rows)"
+        ranks = quantiles(self.measured, n=100)
+        return f"median {ranks[49]:.1f} ms, p95 {ranks[94]:.1f} ms, p99 {ranks[98]:.1f} ms ({len(self.measured)} rows)"
 
 
 @asynccontextmanager
@@ -76,9 +78,21 @@ async def opened(kind: type[Backend], home: Path) -> AsyncIterator[Backend]:
             await backend.close()
 
 
-async def follow_status(backend: Backend, environment: str) -> None:
-    async for _ in backend.environments.changes(environment):
-        pass
+@asynccontextmanager
+async def following(consoles: Sequence[Backend], refs: Sequence[ClusterRef]) -> AsyncIterator[None]:
+    """From the first status of each environment on each console."""
+
+    async def follow(console: Backend, environment: str, arrived: asyncio.Event) -> None:
+        async for _ in console.environments.changes(environment):
+            arrived.set()
+
+    arrivals = {(console, ref.environment): asyncio.Event() for console in consoles for ref in refs}
+    async with asyncio.TaskGroup() as group:
+        tasks = [group.create_task(follow(*pair, arrived)) for pair, arrived in arrivals.items()]
+        await asyncio.gather(*(arrived.wait() for arrived in arrivals.values()))
+        yield
+        for task in tasks:
+            task.cancel()
 
 
 async def measure_delays(consoles: Sequence[Backend], refs: Sequence[ClusterRef], writers: Sequence[Cluster]) -> Delays:
@@ -89,9 +103,7 @@ async def measure_delays(consoles: Sequence[Backend], refs: Sequence[ClusterRef]
             tasks.append(
                 asyncio.create_task(delays.watch(await stack.enter_async_context(console.live.listing(query))))
             )
-            for ref in refs if isinstance(console, TeamBackend) else ():
-                tasks.append(asyncio.create_task(follow_status(console, ref.environment)))
-        await asyncio.sleep(10)
+        await asyncio.sleep(5)
         await delays.change(writers)
         for task in tasks:
             task.result() if task.done() else task.cancel()
@@ -120,16 +132,33 @@ async def compare(server: Server, refs: Sequence[ClusterRef], count: int) -> Non
         managed = [await stack.enter_async_context(owner.managed(ref.environment, ref.cluster)) for ref in refs]
         writers = [await cluster.site.cluster() for cluster in managed]
         await asyncio.gather(*(writer.create(MAPS, {"metadata": {"name": "changing"}}) for writer in writers))
-        print(f"a change, direct:             {await measure_delays(direct, refs, writers)}")
-        print(f"a change, through the server: {await measure_delays(served, refs, writers)}")
-        pod = server.admin("GET", f"//clusters/{refs[0]}/api/v1/namespaces/default/pods")["items"][0]["metadata"][
-            "name"
-        ]
-        with server.admin.request("GET", f"//clusters/{refs[0]}/api/v1/namespaces/default/pods/{pod}/log", stream=True):
-            print(f"the same beside a log that is not read: {await measure_delays(served, refs, writers)}")
-            print(f"the server's memory: {memory(server):.0f} MB")
+        pods = "/api/v1/namespaces/default/pods"
+        pod = server.admin("GET", f"//clusters/{refs[0]}{pods}")["items"][0]["metadata"]["name"]
+        read_log = partial(server.admin.request, "GET", f"//clusters/{refs[0]}{pods}/{pod}/log", stream=True)
+        async with following(served, refs):
+            print(f"a change, direct:             {await measure_delays(direct, refs, writers)}")
+            print(f"a change, through the server: {await measure_delays(served, refs, writers)}")
+            with read_log():
+                print(f"the same beside a log that is not read: {await measure_delays(served, refs, writers)}")
+                print(f"the server's memory: {memory(server):.0f} MB")
         rates = [await log_rate(consoles[0], refs[0]) for consoles in (direct, served)]
         print(f"a log: {rates[0]:,.0f} lines/s direct, {rates[1]:,.0f} through the server: {rates[1] / rates[0]:.2f}")
+        rates = [await direct_byte_rate(writers[0], f"{pods}/{pod}/log"), served_byte_rate(read_log)]
+        print(f"unparsed: {rates[0]:.0f} MB/s direct, {rates[1]:.0f} through the server: {rates[1] / rates[0]:.2f}")
+
+
+async def direct_byte_rate(cluster: Cluster, path: str) -> float:
+    started = time.perf_counter()
+    async with cluster.forward("GET", path, {}, b"") as response:
+        size = sum([len(chunk) async for chunk in response.content.iter_any()])
+    return size / 1e6 / (time.perf_counter() - started)
+
+
+def served_byte_rate(read_log: Callable[[], requests.Response]) -> float:
+    started = time.perf_counter()
+    with read_log() as response:
+        size = sum(map(len, response.iter_content(None)))
+    return size / 1e6 / (time.perf_counter() - started)
 
 
 def memory(server: Server) -> float:
