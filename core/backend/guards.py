@@ -57,6 +57,9 @@ class Guards:
         aliases = {place: (ref.environment, str(ref)) for place, ref in self._own_clusters().items()}
         return replace(rails, aliases={**aliases, **dict(self._used_contexts())})
 
+    async def identity(self) -> None:
+        """A home has no roles."""
+
     async def read_only(self) -> frozenset[str]:
         environments = [record.name for record in self._store.environments.list()]
         return await self.read_only_among([*environments, *(f"{CONTEXT}{name}" for name in self._contexts())])

@@ -7,9 +7,9 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
 
+from core.api.access import Identity
 from core.api.home.foreground import Outcome
 from core.api.home.printer import Printer
-from core.api.team.access import Identity
 from core.api.team.errors import NotAllowed
 from core.backend.maintenance.moves import export_for_move, import_moved
 from core.backend.records import Records

@@ -6,9 +6,9 @@ import asyncio
 from collections.abc import Collection, Sequence
 from urllib.parse import quote
 
+from core.api.access import IssuedToken, Permission, Token
 from core.api.home.foreground import Outcome
 from core.api.home.printer import Printer
-from core.api.team.access import IssuedToken, Permission, Token
 from core.api.team.interface import DocumentFile
 from core.api.team.tasks import StoredPlan, StoredSecret, Task
 from core.engine.consent import Consent

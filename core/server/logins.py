@@ -6,7 +6,7 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
-from core.api.team.access import IssuedToken
+from core.api.access import IssuedToken
 from core.api.team.errors import LoginRequired, NotAllowed
 from core.server.access.callers import matching_jobs, token_of
 from core.server.service import Service

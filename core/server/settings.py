@@ -12,7 +12,7 @@ from urllib.parse import urlsplit
 from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field, ValidationError, model_validator
 
 from core.actions.roles import ACTION_ROLES
-from core.api.team.access import ROLES, Permission, Role
+from core.api.access import ROLES, Permission, Role
 from core.model.base import Boolean, Integer, NonEmpty, dotted_path
 from core.model.parsing.toml import parse_toml
 from core.model.schema.secret import SecretReference

@@ -15,7 +15,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
-from core.api.team.access import PINNED_NAME
+from core.api.access import PINNED_NAME
 from core.server.settings import ServerSettings
 from core.store.home import expand_path
 from core.store.keys import write_private

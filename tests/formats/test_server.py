@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from core.api.team.access import Permission
+from core.api.access import Permission
 from core.remote.login.stored import require_login
 from core.server.state.state import MIGRATIONS, State
 from core.server.tasks.reports import ReportReader

@@ -17,8 +17,8 @@ import psutil  # type: ignore[import-untyped]
 import pytest
 import requests
 
+from core.api.access import PINNED_NAME
 from core.api.backend import BackendApi
-from core.api.team.access import PINNED_NAME
 from core.opening import open_for_command
 from core.remote.login.stored import Login, write_login
 from core.remote.login.stored import Server as Address

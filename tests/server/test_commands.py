@@ -15,6 +15,7 @@ from tests.server.serving import LAB, Api, Server, backend_of
 from tests.simulator.home import Home
 from tests.tui.driving import text_of, until
 from tui.app import GondolierApp
+from tui.widgets.notice_line import NoticeLine
 
 DRAFT = "environment: {name}\nprovider: {{kind: simulated}}\ncomponents: []\n"
 
@@ -105,7 +106,7 @@ async def test_a_colleagues_document_gets_no_file_of_this_computer(server: Serve
     admin("POST", "/environments/bait/abandonment")
 
 
-async def test_the_console_shows_what_a_colleague_does(
+async def test_a_viewers_console_shows_what_a_colleague_does_and_offers_no_change(
     server: Server, admin: Api, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     home = server.user("erin", "view")
@@ -119,6 +120,8 @@ async def test_the_console_shows_what_a_colleague_does(
         task = await asyncio.to_thread(admin, "PUT", f"{LAB}/components/web/counts/replicas", {"count": 3})
         await until(pilot, lambda: "3/3" in text_of(app.main.environments))
         await asyncio.to_thread(admin.ended, task)
+        await pilot.press("D")
+        await until(pilot, lambda: "Deploy: it needs the role change in lab" in app.main.query_one(NoticeLine).text)
 
 
 def test_the_homes_own_environments_work_while_the_server_is_down(server: Server) -> None:

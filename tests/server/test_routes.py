@@ -15,7 +15,7 @@ import pytest
 from fastapi.routing import iter_route_contexts
 from starlette.routing import Mount, WebSocketRoute
 
-from core.api.team.access import ROLES
+from core.api.access import ROLES
 from core.backend.worker import Worker
 from core.engine.lock import acquire
 from core.server import limits

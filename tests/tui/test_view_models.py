@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 
+from core.api.access import Identity, Permission
 from core.api.status import ConditionStatus, NodeStatus, ReportLine
 from core.cli.main import main as command_line
 from tests.tui.fakes.data import ENDPOINTS, NOON, lab, shop, web
@@ -14,7 +15,7 @@ from tui.main.pane.overview import overview_lines, start_lines
 from tui.objects.endpoints import endpoint_lines, endpoints_of
 from tui.runs.report import report_lines
 from tui.state.board import Board, Branch
-from tui.state.console_actions import KEYED_ACTIONS, describe_subjects, find_offer, offers
+from tui.state.console_actions import KEYED_ACTIONS, Permissions, describe_subjects, find_offer, offers
 from tui.state.key_hints import key_hints, key_line
 from tui.state.tree import TreeLine, tree_lines
 from tui.widgets.glyphs import ASCII, UNICODE, glyphs_for
@@ -142,6 +143,29 @@ def test_offers_come_from_the_registry_with_their_refusals() -> None:
     assert offer.refusal == "workers: maximum of 5 reached – raise `workers.max`"
     assert find_offer(offers(line), "scale-pod-up") is None
     assert offers(None) == []
+
+
+@pytest.mark.parametrize(
+    ("permission", "refused"),
+    [
+        (Permission(("*",), "view"), {"scale-workers-up", "cancel", "plan", "deploy", "edit-environment"}),
+        (Permission(("lab",), "operate"), {"plan", "deploy", "edit-environment"}),
+        (Permission(("lab/alpha",), "operate"), {"cancel", "plan", "deploy", "edit-environment"}),
+        (Permission(("lab",), "change", ("plan",)), {"scale-workers-up", "cancel", "deploy"}),
+        (Permission(("l*",), "change"), set()),
+    ],
+)
+def test_offers_on_a_server_follow_the_users_roles(permission: Permission, refused: set[str]) -> None:
+    allowed = Permissions(identity=Identity("erin", "token", False, (permission,), 0.0))
+    asked = {"scale-workers-up", "cancel", "plan", "deploy", "edit-environment", "document"}
+
+    def lacking(server: str) -> set[str]:
+        offered = offers(line_named("alpha", Branch(replace(lab(), server=server), live=True)), allowed)
+        assert asked <= {offer.action.id for offer in offered}
+        return asked & {offer.action.id for offer in offered if "needs the role" in (offer.refusal or "")}
+
+    assert lacking("https://ops.example.org") == refused
+    assert lacking("") == set(), "the home's own environments have no roles"
 
 
 @pytest.mark.parametrize("name", ["lab", "alpha", "workers", "gateways", "web"])

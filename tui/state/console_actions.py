@@ -11,6 +11,8 @@ from textual.keys import format_key
 from core.actions import ACTIONS, LIVE_ACTIONS, Action, Selection, Subject, always, subjects_of
 from core.actions.guardrails import text_to_type
 from core.actions.live import user_command
+from core.actions.roles import ACTION_ROLES, is_allowed
+from core.api.access import Identity
 from core.api.objects import Rights, Target
 from core.api.status import LIVE_RUN, ComponentStatus, EnvironmentStatus
 from core.model.schema.guardrails import Guardrails
@@ -74,6 +76,14 @@ _COMMANDS = {
 }
 """The equivalent command lines, where they exist."""
 
+_ON_SERVER = {
+    **{action.id: action.id for action in ACTIONS},
+    **dict.fromkeys(("edit-environment", "catalogue", "drop-draft"), "plan"),
+    **dict.fromkeys(("cancel", "pause"), "cancel"),
+    "rename-environment": "deploy",
+}
+"""The action that a server must allow for each of these; on live objects, the cluster decides."""
+
 
 ALL_ACTIONS: tuple[Action, ...] = (*ACTIONS, *CONSOLE_ACTIONS, *LIVE_ACTIONS)
 """Every action, in the registry's order."""
@@ -132,11 +142,12 @@ _LIVE = frozenset(action.id for action in (*LIVE_ACTIONS, user_command()))
 
 @dataclass(frozen=True, slots=True)
 class Permissions:
-    """Permissions: the results of access reviews so far, the read-only environments, and the settings' guardrails."""
+    """The results of access reviews so far, the read-only environments, the guardrails, and the roles on a server."""
 
     rights: Rights = field(default_factory=Rights)
     read_only: frozenset[str] = frozenset()
     guardrails: Guardrails = field(default_factory=Guardrails)
+    identity: Identity | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -194,7 +205,9 @@ def offers(line: TreeLine | None, permissions: Permissions | None = None) -> lis
     subjects: tuple[Subject, ...] = line.subjects
     if target is not None:
         subjects = (*subjects_of(target.kind), *subjects)
-    all_offers = _offers_on(subjects, lambda action, subject: _selection(line, target, action, subject, allowed))
+    all_offers = _offers_on(
+        subjects, lambda action, subject: _selection(line, target, action, subject, allowed), allowed
+    )
     return list(_unique(offer for offer in all_offers if _is_offered_on(offer, line)))
 
 
@@ -207,20 +220,18 @@ def offers_on(objects: Sequence[Target], environment: EnvironmentStatus, permiss
     # A table may hold several kinds: then only what all of them offer.
     first, *others = [subjects_of(kind) for kind in kinds]
     subjects = [subject for subject in first if all(subject in other for other in others)]
-    return list(_unique(_offers_on(subjects, lambda action, subject: selection, LIVE_ACTIONS)))
+    return list(_unique(_offers_on(subjects, lambda action, subject: selection, permissions, LIVE_ACTIONS)))
 
 
 def offer_on(environment: EnvironmentStatus, name: str, permissions: Permissions) -> Offer:
     """An action for a whole environment, independent of the selection."""
     action = next(action for action in ALL_ACTIONS if action.id == name)
-    selection = _selection_of(environment, permissions)
-    return Offer(action, selection, action.refusal(selection))
+    return _offer(action, _selection_of(environment, permissions), permissions)
 
 
 def offer_for(action: Action, objects: Sequence[Target], environment: EnvironmentStatus, allowed: Permissions) -> Offer:
     """An action that is not in the registry, such as a user-defined command, for live objects."""
-    selection = _selection_of(environment, allowed, objects=tuple(objects))
-    return Offer(action, selection, action.refusal(selection))
+    return _offer(action, _selection_of(environment, allowed, objects=tuple(objects)), allowed)
 
 
 def find_offer(offered: Iterable[Offer], name: str) -> Offer | None:
@@ -257,13 +268,26 @@ def _selection_of(
 def _offers_on(
     subjects: Sequence[Subject],
     select: Callable[[Action, Subject], Selection],
+    allowed: Permissions,
     actions: Sequence[Action] = ALL_ACTIONS,
 ) -> Iterator[Offer]:
     for subject in subjects:
         for action in actions:
             if subject in action.subjects:
-                selection = select(action, subject)
-                yield Offer(action, selection, action.refusal(selection))
+                yield _offer(action, select(action, subject), allowed)
+
+
+def _offer(action: Action, selection: Selection, allowed: Permissions) -> Offer:
+    return Offer(action, selection, _missing_role(action, selection, allowed.identity) or action.refusal(selection))
+
+
+def _missing_role(action: Action, selection: Selection, identity: Identity | None) -> str | None:
+    needed, environment = _ON_SERVER.get(action.id), selection.environment.environment
+    if needed is None or identity is None or not selection.environment.server:
+        return None
+    if is_allowed(identity, needed, environment, selection.place):
+        return None
+    return f"it needs the role {ACTION_ROLES[needed]} in {environment}"
 
 
 def _is_offered_on(offer: Offer, line: TreeLine) -> bool:

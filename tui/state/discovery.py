@@ -31,16 +31,16 @@ class Discovery:
         ]
 
     async def read_guards(self) -> bool:
-        """Query what is read-only, and the settings' guardrails; returns whether anything changed.
+        """Query what is read-only, the settings' guardrails and the user's roles; returns whether anything changed.
 
         Raises:
             Trouble: the backend cannot answer.
         """
         guards = self._shared.backend().guards
-        read_only, rails = await guards.read_only(), await guards.guardrails()
+        read_only, rails, identity = await guards.read_only(), await guards.guardrails(), await guards.identity()
         before = self._shared.permissions
-        self._shared.permissions = replace(before, read_only=read_only, guardrails=rails)
-        return (read_only, rails) != (before.read_only, before.guardrails)
+        self._shared.permissions = replace(before, read_only=read_only, guardrails=rails, identity=identity)
+        return self._shared.permissions != before
 
     async def toggle_read_only(self, environment: str) -> bool:
         """Switch an environment's read-only mode; returns the new value.

@@ -1,9 +1,10 @@
-"""Read-only mode and guardrails, for front ends to show; every action is checked again when it is performed."""
+"""Read-only mode, guardrails and roles, for front ends to show; every action is checked again when it is performed."""
 
 from __future__ import annotations
 
 from typing import Protocol
 
+from core.api.access import Identity
 from core.model.schema.guardrails import Guardrails
 
 
@@ -20,4 +21,8 @@ class GuardsApi(Protocol):
 
     async def guardrails(self) -> Guardrails:
         """The guardrails of the settings file."""
+        ...
+
+    async def identity(self) -> Identity | None:
+        """The user's roles on the server; None without a login, or until the server has answered."""
         ...

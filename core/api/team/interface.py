@@ -8,10 +8,10 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
 if TYPE_CHECKING:
+    from core.api.access import Identity, IssuedToken, Permission, Token
     from core.api.home.foreground import Outcome
     from core.api.home.losses import Consent
     from core.api.home.printer import Printer
-    from core.api.team.access import Identity, IssuedToken, Permission, Token
     from core.api.team.tasks import StoredPlan, StoredSecret, Task
     from core.model.attachments.paths import Attachments
 

@@ -17,7 +17,7 @@ from core.cli.running import json_option, print_json, print_result, reporting_er
 from core.opening import open_logins
 
 if TYPE_CHECKING:
-    from core.api.team.access import Identity
+    from core.api.access import Identity
 
 TOKEN = "GONDOLIER_TOKEN"
 

@@ -7,7 +7,7 @@ from dataclasses import asdict
 import click
 
 from core.actions.roles import ACTION_ROLES
-from core.api.team.access import ROLES, Permission, Role
+from core.api.access import ROLES, Permission, Role
 from core.cli.arguments import Choice, complete_environment, period
 from core.cli.command_group import HelpGroup
 from core.cli.output import clock, columns, print_data, say

@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 
 import msgspec
 
-from core.api.team.access import PINNED_NAME, TOKEN_PREFIX, Identity
+from core.api.access import PINNED_NAME, TOKEN_PREFIX, Identity
 from core.api.team.errors import LoginRequired, TokenNeeded
 from core.api.team.interface import LoginRequest
 from core.cluster.spec.trusted_authorities import read_authorities

@@ -8,6 +8,7 @@ from collections.abc import AsyncGenerator, Sequence
 from contextlib import aclosing, suppress
 from dataclasses import asdict, dataclass, field, replace
 
+from core.api.access import Identity
 from core.api.operations import JournalEntry, JournalQuery
 from core.api.status import EndpointStatus, EnvironmentStatus
 from core.model.schema.guardrails import Guardrails
@@ -20,11 +21,12 @@ _MOST_ENTRIES = 10_000
 
 @dataclass(frozen=True, slots=True)
 class Overview:
-    """The names of a server's environments, those that are read-only, and its guardrails."""
+    """The names of a server's environments, those that are read-only, its guardrails, and the user's roles."""
 
     environments: tuple[str, ...] = ()
     read_only: tuple[str, ...] = ()
     guardrails: Guardrails = field(default_factory=Guardrails)
+    identity: Identity | None = None
 
 
 class ServerEnvironments:

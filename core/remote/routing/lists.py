@@ -9,6 +9,7 @@ from collections.abc import Awaitable, Callable, Iterable, Sequence
 from dataclasses import replace
 from typing import Generic, TypeVar
 
+from core.api.access import Identity
 from core.api.home.environments import EnvironmentsApi
 from core.api.objects import ClusterRef
 from core.api.operations import JournalEntry, JournalQuery, Result
@@ -151,6 +152,9 @@ class AllGuards:
         held = {*overview.environments} - {*await self._places.names()}
         rules = (rule for rule in overview.guardrails.rules for rule in _within(rule, held))
         return replace(own, rules=(*own.rules, *rules))
+
+    async def identity(self) -> Identity | None:
+        return (await self._overview.read()).identity
 
     async def status(self, place: str) -> EnvironmentStatus:
         if await self._places.is_here(place):

@@ -1,23 +1,20 @@
-"""A caller, and the rules of roles."""
+"""A caller, and what its token allows."""
 
 from __future__ import annotations
 
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
 
-from core.actions.roles import ACTION_ROLES
-from core.api.team.access import ROLES, Identity, Permission, Role, Token
+from core.actions.roles import ACTION_ROLES, is_allowed, permissions_in
+from core.api.access import ROLES, Identity, Role, Token
 from core.api.team.errors import LoginRequired, NotAllowed
 from core.server.settings import Job, ServerSettings
 from core.server.state.tokens import TokenRecord
 
 SERVER = "server:upkeep"
 """The owner of the server's own tasks; no person's name has a colon."""
-
-_IMPLIED = {"plan": ("view",), "deploy": ("view", "plan"), "approve": ("view",)}
-"""A plan shows the document, and a deployment begins with a plan."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,8 +30,7 @@ class Caller:
 
     def may(self, action: str, environment: str, target: str = "") -> bool:
         """Whether an action is allowed in the environment, or on its "COMPONENT[/PART]"."""
-        permissions = self._permissions_in(environment, target.partition("/")[0])
-        return self.identity.administrator or any(_allows(permission, action) for permission in permissions)
+        return is_allowed(self.identity, action, environment, target)
 
     def require(self, action: str, environment: str, target: str = "") -> None:
         """Raises `NotAllowed` unless the action is allowed."""
@@ -55,27 +51,12 @@ class Caller:
         """The role in the environment's clusters; a permission for single actions gives at most `view`."""
         if self.identity.administrator:
             return "own"
-        roles = [permission.role for permission in self._permissions_in(environment) if not permission.actions]
+        roles = [held.role for held in permissions_in(self.identity, environment) if not held.actions]
         return max(roles, key=ROLES.index, default="view" if self.may("view", environment) else None)
-
-    def _permissions_in(self, environment: str, component: str = "") -> Iterator[Permission]:
-        for permission in self.identity.permissions:
-            places = (pattern.partition("/") for pattern in permission.environments)
-            if any(
-                fnmatchcase(environment, pattern) and (not part or (component and fnmatchcase(component, part)))
-                for pattern, _, part in places
-            ):
-                yield permission
 
 
 def matches(patterns: Iterable[str], name: str) -> bool:
     return any(fnmatchcase(name, pattern) for pattern in patterns)
-
-
-def _allows(permission: Permission, action: str) -> bool:
-    if ROLES.index(permission.role) < ROLES.index(ACTION_ROLES[action]):
-        return False
-    return not permission.actions or any(action in (name, *_IMPLIED.get(name, ())) for name in permission.actions)
 
 
 def identity_of(record: TokenRecord, settings: ServerSettings) -> Identity:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from core.api.team.access import ROLES, Role
+from core.api.access import ROLES, Role
 from core.cluster.daemons.system_objects import LABELS
 
 PROXY = "gondolier:proxy"

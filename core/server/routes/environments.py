@@ -9,6 +9,7 @@ from typing import Annotated
 
 from fastapi import APIRouter, Query, Response
 
+from core.api.access import Identity
 from core.api.home.versions import ClusterVersions
 from core.api.operations import JournalEntry, JournalQuery, Result
 from core.api.status import EndpointStatus, EnvironmentStatus
@@ -31,11 +32,12 @@ _Text = Annotated[str, Query(max_length=1000)]
 
 @dataclass(frozen=True, slots=True)
 class Overview:
-    """The environments that the caller may view, those of them that are read-only, and the server's guardrails."""
+    """The environments that the caller may view, those that are read-only, the guardrails, and the caller's roles."""
 
     environments: tuple[str, ...]
     read_only: tuple[str, ...]
     guardrails: Guardrails
+    identity: Identity
 
 
 class ReadOnly(Body):
@@ -51,7 +53,7 @@ async def get_overview(visit: Anybody) -> Overview:
 def _overview(service: Service, caller: Caller) -> Overview:
     names = tuple(service.visible(caller))
     read_only = tuple(name for name in names if service.store.values.get(name, "", READ_ONLY))
-    return Overview(names, read_only, read_guardrails())
+    return Overview(names, read_only, read_guardrails(), caller.identity)
 
 
 @router.get("/environments")

@@ -7,7 +7,7 @@ from typing import Annotated
 from fastapi import APIRouter, Path
 from pydantic import Field
 
-from core.api.team.access import Identity, IdentityProvider, IssuedToken, LoginOptions, Token
+from core.api.access import Identity, IdentityProvider, IssuedToken, LoginOptions, Token
 from core.api.team.errors import InvalidRequest
 from core.api.team.tasks import Message
 from core.cluster.spec.trusted_authorities import read_authorities

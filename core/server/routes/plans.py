@@ -9,8 +9,8 @@ from msgspec.structs import replace
 from pydantic import Field, model_validator
 
 from core.actions import COMPONENT_ACTIONS
+from core.api.access import COUNT_ACTIONS
 from core.api.home.runs import Preview
-from core.api.team.access import COUNT_ACTIONS
 from core.api.team.tasks import StoredPlan, Task
 from core.engine.step import Loss
 from core.model.base import Integer

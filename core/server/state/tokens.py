@@ -10,7 +10,7 @@ from dataclasses import dataclass
 
 import msgspec
 
-from core.api.team.access import TOKEN_PREFIX, Permission, TokenKind
+from core.api.access import TOKEN_PREFIX, Permission, TokenKind
 from core.store.database import Database
 
 RENEWABLE_SECONDS = 30 * 86400

@@ -9,8 +9,8 @@ from dataclasses import dataclass
 from msgspec.structs import replace
 
 from core.actions import COMPONENT_ACTIONS
+from core.api.access import COUNT_ACTIONS
 from core.api.home.plans import Plan
-from core.api.team.access import COUNT_ACTIONS
 from core.api.team.errors import InvalidRequest, TooMany
 from core.api.team.tasks import ACTIVE, Task
 from core.backend.runs.consent import refuse_removal

@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from msgspec.structs import replace as changed
 
-from core.api.team.access import COUNT_ACTIONS
+from core.api.access import COUNT_ACTIONS
 from core.api.team.errors import Failure
 from core.api.team.tasks import ACTIVE, Task, TaskState
 from core.engine.lock import mark_interrupted

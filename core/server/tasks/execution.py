@@ -6,11 +6,11 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from pathlib import Path
 
+from core.api.access import COUNT_ACTIONS
 from core.api.home.backups import RestorePoint
 from core.api.home.foreground import Outcome
 from core.api.home.maintenance import Destination, Retention
 from core.api.home.prompts import known_passphrase
-from core.api.team.access import COUNT_ACTIONS
 from core.backend import Backend
 from core.backend.guards import READ_ONLY
 from core.backend.maintenance.moves import export_for_move, import_moved

@@ -6,9 +6,9 @@ import time
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
+from core.api.access import COUNT_ACTIONS
 from core.api.home.plans import Plan
 from core.api.home.runs import PlanStep
-from core.api.team.access import COUNT_ACTIONS
 from core.api.team.errors import NotAllowed
 from core.api.team.tasks import StoredPlan
 from core.backend import Backend

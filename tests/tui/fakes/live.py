@@ -283,6 +283,9 @@ class FakeGuards:
     async def guardrails(self) -> Guardrails:
         return self.live.rails
 
+    async def identity(self) -> None:
+        return None
+
     async def set_read_only(self, place: str, on: bool) -> None:
         live = self.live
         live._call("set_read_only", place, on)

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from core.actions.roles import ACTION_ROLES
-from core.api.team.access import Identity, Permission
+from core.api.access import Identity, Permission
 from core.api.team.errors import TooMany
 from core.server.access.callers import Caller
 from core.server.limits import RateLimit

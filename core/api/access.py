@@ -1,4 +1,4 @@
-"""Roles, and who has them."""
+"""Roles on a server, and who has them; as with `core.api.team`, a change to these dataclasses changes the REST API."""
 
 from __future__ import annotations
 
