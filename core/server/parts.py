@@ -76,4 +76,5 @@ async def _repeat(job: Callable[[], Awaitable[object]], seconds: float, wake: as
                 _log.error("%s", error, exc_info=not isinstance(error, Trouble))
             reported = str(error)
         with suppress(TimeoutError):
-            await asyncio.wait_for(wake.wait(), seconds)
+            async with asyncio.timeout(seconds):
+                await wake.wait()

@@ -162,7 +162,8 @@ async def _updates(listing: Listing, load: Load) -> None:
             await anext(changes)
             while (left := ending - time.monotonic()) > 0:
                 try:
-                    batch = await asyncio.wait_for(anext(changes), left)
+                    async with asyncio.timeout(left):
+                        batch = await anext(changes)
                 except TimeoutError:
                     break
                 batches, changed = batches + 1, changed + len(batch.rows)

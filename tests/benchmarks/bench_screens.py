@@ -65,7 +65,8 @@ class Paints:
         self.painted.clear()
         began, worked = time.perf_counter(), time.process_time()
         cause()
-        await asyncio.wait_for(self.painted.wait(), 10)
+        async with asyncio.timeout(10):
+            await self.painted.wait()
         return Took((time.perf_counter() - began) * 1000, (time.process_time() - worked) * 1000)
 
 

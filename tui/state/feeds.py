@@ -124,7 +124,8 @@ class Feeds:
     async def _pause(self, seconds: float) -> None:
         wake = self._wake
         try:
-            await asyncio.wait_for(wake.wait(), seconds)
+            async with asyncio.timeout(seconds):
+                await wake.wait()
         except TimeoutError:
             return
 

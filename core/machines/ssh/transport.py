@@ -88,12 +88,14 @@ async def _dial(
             agent_path=None if keys else default,
             config=default,
             tunnel=tunnel or (),
-            connect_timeout=connect_timeout + LOGIN_TIMEOUT,
+            # asyncssh would use `wait_for`, which loses a cancellation that coincides with the result (Python 3.11,
+            # asyncio/tasks.py).
+            connect_timeout=None,
             login_timeout=LOGIN_TIMEOUT,
             keepalive_interval=KEEPALIVE_INTERVAL,
             keepalive_count_max=KEEPALIVE_COUNT,
         )
-        async with _answering_within(connect_timeout, observer):
+        async with asyncio.timeout(connect_timeout + LOGIN_TIMEOUT), _answering_within(connect_timeout, observer):
             return await connecting
     except (*CONNECTION_ERRORS, ValueError, RuntimeError) as error:
         raise translate_login_error(access, error, pinned, observer) from error

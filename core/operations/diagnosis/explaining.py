@@ -63,7 +63,8 @@ class Diagnoses:
                 yield await self.explain(target)
                 await asyncio.sleep(_PAUSE)
                 with suppress(TimeoutError):
-                    await asyncio.wait_for(changed.wait(), _REFRESH)
+                    async with asyncio.timeout(_REFRESH):
+                        await changed.wait()
         finally:
             for task in watches:
                 task.cancel()

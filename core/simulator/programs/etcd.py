@@ -107,7 +107,8 @@ class Etcd:
         while etcd_cluster.leader is None or not member.started:
             self._changed.clear()
             try:
-                await asyncio.wait_for(self._changed.wait(), _CHECK_INTERVAL)
+                async with asyncio.timeout(_CHECK_INTERVAL):
+                    await self._changed.wait()
             except TimeoutError:
                 continue
 

@@ -72,7 +72,8 @@ async def test_the_first_pods_wait_for_nothing_that_they_do_not_need(tmp_path: P
         process = await asyncio.create_subprocess_exec(
             *(sys.executable, "-c", _SCRIPT), stdout=asyncio.subprocess.PIPE, env={**os.environ, **variables}
         )
-        output, _ = await asyncio.wait_for(process.communicate(), 60)
+        async with asyncio.timeout(60):
+            output, _ = await process.communicate()
     report = json.loads(output)
     assert report["rows"] == _PODS
     assert not [name for name in report["loaded"] if name.startswith(_LATER)]

@@ -204,6 +204,23 @@ async def test_waiting_continues_until_the_key_is_installed(sshd: Sshd, monkeypa
     await machine.close()
 
 
+async def test_a_wait_that_is_cancelled_as_a_connection_fails_ends(sshd: Sshd, monkeypatch: pytest.MonkeyPatch) -> None:
+    """A deadline cancels only once, so a wait that misses this would never end."""
+    attempts = 0
+
+    async def refuse(*_: object, **__: object) -> None:
+        nonlocal attempts
+        attempts += 1
+        assert attempts == 1, "the cancellation was lost"
+        waiting.cancel()
+        raise ConnectionRefusedError
+
+    monkeypatch.setattr(asyncio.get_running_loop(), "create_connection", refuse)
+    waiting = asyncio.create_task(Connection(sshd.access()).wait(60))
+    with pytest.raises(asyncio.CancelledError):
+        await waiting
+
+
 async def test_a_wait_timeout_reports_the_last_error(sshd: Sshd) -> None:
     sshd.stop()
     with pytest.raises(Unreachable, match=r"refuses connections \(waited 0 s\)"):
