@@ -166,7 +166,12 @@ CALLS: Mapping[str, Mapping[str, Call]] = {
         "record": raises(NotFound, "lab", 999),
         "component_lines": succeeds("lab", "alpha"),
     },
-    "guards": {"read_only": succeeds(), "guardrails": succeeds(), "set_read_only": succeeds("lab", False)},
+    "guards": {
+        "read_only": succeeds(),
+        "guardrails": succeeds(),
+        "identity": succeeds(),
+        "set_read_only": succeeds("lab", False),
+    },
     "journal": {"find": succeeds(JournalQuery())},
     "machines": {
         "service_logs": succeeds(ALPHA, "kube-1", "kubelet"),
