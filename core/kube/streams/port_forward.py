@@ -21,6 +21,7 @@ from core.kube.objects.editing import read_object
 from core.kube.rows import PodRow
 from core.kube.rows.status_text import pod_ready
 from core.support.errors import Refusal, Trouble
+from core.support.listeners import open_listener
 
 if TYPE_CHECKING:
     from aiohttp import ClientWebSocketResponse
@@ -170,7 +171,7 @@ class _Forward:
 
     async def listen(self, local: int) -> None:
         try:
-            self._server = await asyncio.start_server(self._accept, LOOPBACK, local)
+            self._server = await open_listener(asyncio.start_server(self._accept, LOOPBACK, local))
         except OSError as error:
             # asyncio repeats the address in `strerror`.
             why = os.strerror(error.errno) if error.errno else str(error)

@@ -9,10 +9,11 @@ from typing import TYPE_CHECKING, Any, cast
 
 from core.simulator.addresses import host_of
 from core.simulator.applications import Application, datagram, handler
-from core.simulator.docker.errors import EngineError, port_taken
+from core.simulator.docker.errors import port_taken
 from core.simulator.docker.records import Body, Container
 from core.simulator.kubernetes.kubelet.images import listens_on
 from core.simulator.ports import LOOPBACK, Handler, Reader, Writer
+from core.support.listeners import open_listener
 
 if TYPE_CHECKING:
     from core.simulator.machine.machine import Machine
@@ -52,7 +53,7 @@ class PublishedPorts:
         try:
             for binding in self._requested_bindings(container):
                 bound[binding] = await self._listen(container, binding)
-        except EngineError:
+        except BaseException:
             self.close(container)
             raise
 
@@ -113,7 +114,8 @@ class PublishedPorts:
             loop = asyncio.get_running_loop()
             answering = _Datagrams(server_identity(container))
             return (await loop.create_datagram_endpoint(lambda: answering, local_addr=(address, binding.host)))[0]
-        return await asyncio.start_server(self._connected(_proxy_to(container, binding.inside)), address, binding.host)
+        connected = self._connected(_proxy_to(container, binding.inside))
+        return await open_listener(asyncio.start_server(connected, address, binding.host))
 
     def _connected(self, proxy: Handler) -> Any:
         async def connected(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

@@ -17,6 +17,7 @@ from core.simulator.addresses import host_of
 from core.simulator.gateway.statistics import Counter, Proxy, Server, answer_commands
 from core.simulator.machine.program import Context, ProgramFailed, program
 from core.simulator.ports import Handler, Reader, Writer
+from core.support.listeners import open_listener
 
 ADMIN = "/run/haproxy/admin.sock"
 """The path of the statistics socket."""
@@ -144,7 +145,9 @@ class Haproxy:
 
     async def _open_admin(self) -> None:
         self._folder = Path(tempfile.mkdtemp(prefix="gondolier-haproxy-"))
-        self._admin = await asyncio.start_unix_server(self._serve_statistics, self._folder / "admin.sock")
+        self._admin = await open_listener(
+            asyncio.start_unix_server(self._serve_statistics, self._folder / "admin.sock")
+        )
         self._machine.ports.sockets[ADMIN] = self._folder / "admin.sock"
 
     async def _serve_statistics(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -182,7 +185,9 @@ class Haproxy:
         """Listen on the machine's address; where machines share one, the first gateway serves the port for all."""
         host = host_of(self._machine.address)
         try:
-            self._servers[port] = await asyncio.start_server(self._connection_callback(handler), host, port)
+            self._servers[port] = await open_listener(
+                asyncio.start_server(self._connection_callback(handler), host, port)
+            )
         except OSError:
             if host == self._machine.address:
                 raise

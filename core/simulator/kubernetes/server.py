@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import logging
 import ssl
 import tempfile
@@ -40,6 +41,7 @@ from core.simulator.kubernetes.web.backend import Backend
 from core.simulator.kubernetes.web.bodies import MAX_BODY_BYTES
 from core.simulator.kubernetes.web.responses import error_response, json_response
 from core.simulator.kubernetes.web.target import Target, target_of
+from core.support.listeners import open_listener
 
 _log = logging.getLogger(__name__)
 
@@ -86,6 +88,7 @@ class ApiServer:
         self._hooks = hooks
         self.port = settings.port
         self._runner: web.AppRunner | None = None
+        self._listener: asyncio.Server | None = None
         self._backend: Backend | None = None
 
     async def start(self) -> None:
@@ -96,12 +99,14 @@ class ApiServer:
         app.router.add_route("*", "/{path:.*}", self._handle)
         runner = web.AppRunner(app, access_log=None, handler_cancellation=True, shutdown_timeout=_STOP_SECONDS)
         await runner.setup()
+        assert runner.server is not None
         try:
-            await web.TCPSite(runner, *self._settings.socket, ssl_context=context).start()
+            opening = asyncio.get_running_loop().create_server(runner.server, *self._settings.socket, ssl=context)
+            self._listener = await open_listener(opening)
         except BaseException:
             await runner.cleanup()
             raise
-        self.port = self._settings.port or int(runner.addresses[0][1])
+        self.port = self._settings.port or int(self._listener.sockets[0].getsockname()[1])
         bootstrap(self._objects, addresses.first)
         self._backend = self._make_backend(addresses)
         self._runner = runner
@@ -110,8 +115,9 @@ class ApiServer:
     async def stop(self) -> None:
         """Stop listening; all watches and streams end."""
         runner, self._runner = self._runner, None
-        if runner is None or self._backend is None:
+        if runner is None or self._listener is None or self._backend is None:
             return
+        self._listener.close()
         self._backend.close()
         await runner.cleanup()
         if self._settings.outage() is None:

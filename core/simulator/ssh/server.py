@@ -12,6 +12,7 @@ import asyncssh
 
 from core.simulator.addresses import SSH_PORT, host_of, port_of
 from core.simulator.ssh.sessions import serve
+from core.support.listeners import open_listener
 
 if TYPE_CHECKING:
     from core.simulator.machine.machine import Machine
@@ -84,7 +85,7 @@ class SshServer:
         self.machine.world.spawn(self.reconcile(), "a fault ended")
 
     async def _listen(self, key: asyncssh.SSHKey) -> None:
-        self._acceptor = await asyncssh.listen(
+        opening = asyncssh.listen(
             host_of(self.machine.address),
             port_of(self.machine.address, SSH_PORT),
             server_factory=lambda: _Session(self),
@@ -97,7 +98,7 @@ class SshServer:
             line_editor=False,
             **_ALGORITHMS,
         )
-        self._used_key = key
+        self._acceptor, self._used_key = await open_listener(opening), key
 
     async def _stop_listening(self) -> None:
         acceptor, self._acceptor, self._used_key = self._acceptor, None, None

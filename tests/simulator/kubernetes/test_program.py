@@ -30,6 +30,16 @@ async def test_the_unit_serves_with_the_machines_certificates(control_plane: Mac
             await cluster.fetch("/readyz")
 
 
+@pytest.mark.parametrize("turns", range(12))
+async def test_a_stop_at_any_moment_of_the_start_frees_the_port(control_plane: Machine, turns: int) -> None:
+    starting = asyncio.create_task(control_plane.units.start(UNIT))
+    for _ in range(turns):
+        await asyncio.sleep(0)
+    await control_plane.units.stop(UNIT)
+    await starting
+    assert await control_plane.units.start(UNIT) == []
+
+
 async def test_without_a_certificate_it_does_not_start(control_plane: Machine) -> None:
     control_plane.files.remove(f"{PKI}/apiserver.key")
     assert await control_plane.units.start(UNIT)
