@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from core.opening import open_for_console
+from core.remote.parts.environments import Overview, ServerEnvironments
 from tests.server.commands import answer, gondolier
 from tests.server.conftest import DOCUMENT
 from tests.server.serving import LAB, Api, Server, backend_of
@@ -104,6 +105,21 @@ async def test_a_colleagues_document_gets_no_file_of_this_computer(server: Serve
     sent = await asyncio.to_thread(answer, home, f"send bait file:{tmp_path}/PRIVATE")
     assert "api:dora" in [secret["sender"] for secret in sent]
     admin("POST", "/environments/bait/abandonment")
+
+
+async def test_guards_asked_together_share_one_request(server: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+    overview, requests = ServerEnvironments.overview, []
+
+    async def counting(held: ServerEnvironments) -> Overview:
+        requests.append(held)
+        return await overview(held)
+
+    monkeypatch.setattr(ServerEnvironments, "overview", counting)
+    async with backend_of(server.user("gina", "view")) as backend:
+        guards = backend.guards
+        *_, identity = await asyncio.gather(guards.read_only(), guards.guardrails(), guards.identity())
+    assert identity is not None and identity.name == "api:gina"
+    assert len(requests) == 1
 
 
 async def test_a_viewers_console_shows_what_a_colleague_does_and_offers_no_change(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
@@ -37,7 +38,8 @@ class Discovery:
             Trouble: the backend cannot answer.
         """
         guards = self._shared.backend().guards
-        read_only, rails, identity = await guards.read_only(), await guards.guardrails(), await guards.identity()
+        # Asked together, they share one request to a server.
+        read_only, rails, identity = await asyncio.gather(guards.read_only(), guards.guardrails(), guards.identity())
         before = self._shared.permissions
         self._shared.permissions = replace(before, read_only=read_only, guardrails=rails, identity=identity)
         return self._shared.permissions != before

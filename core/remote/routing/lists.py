@@ -124,7 +124,10 @@ class AllConnections:
 
 
 class AllGuards:
-    """Implements `GuardState`: the user's guardrails apply everywhere, the server's to its environments."""
+    """Implements `GuardState`: the user's guardrails apply everywhere, the server's to its environments.
+
+    Each query reads the overview first, so that queries made together share one request.
+    """
 
     def __init__(
         self, places: Places, own: GuardState, held: ServerEnvironments, overview: LastAnswer[Overview]
@@ -132,7 +135,7 @@ class AllGuards:
         self._places, self._own, self._held, self._overview = places, own, held, overview
 
     async def read_only(self) -> frozenset[str]:
-        return await self._own.read_only() | await self._held_read_only()
+        return await self._held_read_only() | await self._own.read_only()
 
     async def read_only_among(self, places: Iterable[str]) -> frozenset[str]:
         wanted = frozenset(places)
@@ -148,7 +151,7 @@ class AllGuards:
         await (self._own if await self._places.is_here(place) else self._held).set_read_only(place, on)
 
     async def guardrails(self) -> Guardrails:
-        own, overview = await self._own.guardrails(), await self._overview.read()
+        overview, own = await self._overview.read(), await self._own.guardrails()
         held = {*overview.environments} - {*await self._places.names()}
         rules = (rule for rule in overview.guardrails.rules for rule in _within(rule, held))
         return replace(own, rules=(*own.rules, *rules))
