@@ -26,6 +26,14 @@ def is_allowed(identity: Identity, action: str, environment: str, target: str = 
     return identity.administrator or any(_allows(permission, action) for permission in permissions)
 
 
+def describe_need(identity: Identity, action: str, environment: str, target: str = "") -> str:
+    """What an identity lacks for an action that it is not allowed: the role, or the action among its single ones."""
+    role = ACTION_ROLES[action]
+    permissions = permissions_in(identity, environment, target.partition("/")[0])
+    has_role = any(ROLES.index(permission.role) >= ROLES.index(role) for permission in permissions)
+    return f"it needs a permission for the action {action}" if has_role else f"it needs the role {role}"
+
+
 def permissions_in(identity: Identity, environment: str, component: str = "") -> Iterator[Permission]:
     """The permissions for a whole environment, and those for this component of it."""
     for permission in identity.permissions:

@@ -162,7 +162,7 @@ def test_offers_on_a_server_follow_the_users_roles(permission: Permission, refus
     def lacking(server: str) -> set[str]:
         offered = offers(line_named("alpha", Branch(replace(lab(), server=server), live=True)), allowed)
         assert asked <= {offer.action.id for offer in offered}
-        return asked & {offer.action.id for offer in offered if "needs the role" in (offer.refusal or "")}
+        return asked & {offer.action.id for offer in offered if (offer.refusal or "").startswith("it needs")}
 
     assert lacking("https://ops.example.org") == refused
     assert lacking("") == set(), "the home's own environments have no roles"

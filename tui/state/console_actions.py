@@ -11,7 +11,7 @@ from textual.keys import format_key
 from core.actions import ACTIONS, LIVE_ACTIONS, Action, Selection, Subject, always, subjects_of
 from core.actions.guardrails import text_to_type
 from core.actions.live import user_command
-from core.actions.roles import ACTION_ROLES, is_allowed
+from core.actions.roles import describe_need, is_allowed
 from core.api.access import Identity
 from core.api.objects import Rights, Target
 from core.api.status import LIVE_RUN, ComponentStatus, EnvironmentStatus
@@ -287,7 +287,7 @@ def _missing_role(action: Action, selection: Selection, identity: Identity | Non
         return None
     if is_allowed(identity, needed, environment, selection.place):
         return None
-    return f"it needs the role {ACTION_ROLES[needed]} in {environment}"
+    return f"{describe_need(identity, needed, environment, selection.place)} in {environment}"
 
 
 def _is_offered_on(offer: Offer, line: TreeLine) -> bool:

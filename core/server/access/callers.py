@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
 
-from core.actions.roles import ACTION_ROLES, is_allowed, permissions_in
+from core.actions.roles import describe_need, is_allowed, permissions_in
 from core.api.access import ROLES, Identity, Role, Token
 from core.api.team.errors import LoginRequired, NotAllowed
 from core.server.settings import Job, ServerSettings
@@ -35,7 +35,7 @@ class Caller:
     def require(self, action: str, environment: str, target: str = "") -> None:
         """Raises `NotAllowed` unless the action is allowed."""
         if not self.may(action, environment, target):
-            fix = f"it needs the role {ACTION_ROLES[action]}; `gondolier login` shows yours"
+            fix = f"{describe_need(self.identity, action, environment, target)}; `gondolier login` shows yours"
             raise NotAllowed(f"{self.name} is not allowed the action {action}", where=environment, fix=fix)
 
     def require_administrator(self, purpose: str) -> None:

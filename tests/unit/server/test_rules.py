@@ -10,7 +10,7 @@ import pytest
 
 from core.actions.roles import ACTION_ROLES
 from core.api.access import Identity, Permission
-from core.api.team.errors import TooMany
+from core.api.team.errors import NotAllowed, TooMany
 from core.server.access.callers import Caller
 from core.server.limits import RateLimit
 from core.server.proxy.requests import parse_request
@@ -37,6 +37,16 @@ def test_single_actions_give_no_role_in_clusters(action: str, allowed: set[str],
     holder = caller(Permission(("lab",), "own", (action,)))
     assert {name for name in ACTION_ROLES if holder.may(name, "lab")} == allowed
     assert holder.role_in("lab") == role
+
+
+@pytest.mark.parametrize(
+    ("action", "need"),
+    [("scale-workers-down", "a permission for the action scale-workers-down"), ("deploy", "the role change")],
+)
+def test_a_refusal_names_what_is_missing(action: str, need: str) -> None:
+    with pytest.raises(NotAllowed) as refused:
+        caller(Permission(("lab",), "operate", ("scale-workers-up",))).require(action, "lab")
+    assert refused.value.fix.startswith(f"it needs {need};")
 
 
 def test_a_role_on_one_component_is_none_in_its_environment() -> None:
