@@ -9,7 +9,7 @@ from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass
 from urllib.parse import unquote
 
-from aiohttp import ClientError, ClientResponse, ClientWebSocketResponse, WSMsgType
+from aiohttp import ClientResponse
 from starlette.requests import ClientDisconnect, HTTPConnection, Request
 from starlette.types import Receive, Scope, Send
 from starlette.websockets import WebSocket, WebSocketDisconnect, WebSocketState
@@ -18,9 +18,11 @@ from core.api.objects import ClusterRef
 from core.api.team.errors import InvalidRequest, NotAllowed, failure_of
 from core.kube.client.api import Cluster
 from core.kube.client.errors import Forbidden, decode_status
+from core.kube.client.transport import HEARTBEAT
 from core.operations.home import NewEntry
 from core.operations.journaling import OpenEntry, recording
 from core.server.access.callers import Caller
+from core.server.proxy.relay import relay
 from core.server.proxy.requests import RESPONSE_HEADERS, ClusterRequest, parse_request, passing
 from core.server.proxy.roles import PROXY, group_of, user_of
 from core.server.proxy.upstreams import Upstreams
@@ -42,6 +44,7 @@ class _Passage:
 
     ref: ClusterRef
     cluster: Cluster
+    request: ClusterRequest
     target: str
     headers: dict[str, str]
     entry: OpenEntry
@@ -73,7 +76,7 @@ class Proxy:
             headers = passing(connection.headers.items()) | _identity(caller, ref)
             if request.may_change:
                 await service.call(service.backend(caller.name).records.require_writable, ref.environment)
-            yield _Passage(ref, await self._upstreams.cluster(ref), target, headers, entry)
+            yield _Passage(ref, await self._upstreams.cluster(ref), request, target, headers, entry)
 
     @asynccontextmanager
     async def _entry(
@@ -121,11 +124,7 @@ class Proxy:
     async def _serve_socket(self, socket: WebSocket) -> None:
         try:
             async with self._passage(socket) as passage:
-                protocols = socket.scope["subprotocols"]
-                async with passage.cluster.socket(passage.target, (), protocols, headers=passage.headers) as upstream:
-                    await socket.accept(upstream.protocol)
-                    with suppress(WebSocketDisconnect, ClientError):
-                        await first_of(_to_cluster(socket, upstream), _to_client(upstream, socket))
+                await _forward_socket(socket, passage)
         except Trouble as trouble:
             await refuse_socket(socket, NotAllowed(trouble.what) if isinstance(trouble, Forbidden) else trouble)
 
@@ -166,20 +165,15 @@ def _identity(caller: Caller, ref: ClusterRef) -> dict[str, str]:
     return {"Impersonate-User": user_of(caller.name), "Impersonate-Group": group_of(role)}
 
 
-async def _to_cluster(socket: WebSocket, upstream: ClientWebSocketResponse) -> None:
-    while (message := await socket.receive())["type"] == "websocket.receive":
-        content = message.get("bytes")
-        await (upstream.send_str(message["text"]) if content is None else upstream.send_bytes(content))
-
-
-async def _to_client(upstream: ClientWebSocketResponse, socket: WebSocket) -> None:
-    async for message in upstream:
-        if message.type == WSMsgType.BINARY:
-            await socket.send_bytes(message.data)
-        elif message.type == WSMsgType.TEXT:
-            await socket.send_text(message.data)
-    # 1006 stands for a lost connection, and must not be sent (RFC 6455, section 7.4.1).
-    await socket.close(1000 if upstream.close_code in (0, 1000, 1005) else 1011)
+async def _forward_socket(socket: WebSocket, passage: _Passage) -> None:
+    # A client that pauses also stops the cluster's answers to pings, which must not end a port-forward.
+    may_pause = passage.request.subresource == "portforward"
+    protocols, heartbeat = socket.scope["subprotocols"], None if may_pause else HEARTBEAT
+    async with passage.cluster.socket(
+        passage.target, (), protocols, heartbeat=heartbeat, headers=passage.headers
+    ) as upstream:
+        await socket.accept(upstream.protocol)
+        await relay(socket, upstream, send_pings=may_pause)
 
 
 async def refuse_socket(socket: WebSocket, trouble: Trouble) -> None:
