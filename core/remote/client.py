@@ -35,6 +35,8 @@ RECONNECT_SECONDS = 300.0
 _CONNECT_SECONDS = 5.0
 _SILENCE_SECONDS = 45.0
 """Three missed pings of a stream."""
+_PING_SECONDS = 40.0
+"""Between pings on an idle WebSocket; few load balancers drop one within a minute."""
 _ANSWER_SECONDS = 900.0
 """A plan waits for every machine."""
 
@@ -171,7 +173,7 @@ class Client:
     async def socket(self, path: str, **query: object) -> AsyncIterator[ClientWebSocketResponse]:
         async with (
             self._connected(path, {}, query) as (session, url, options),
-            session.ws_connect(url, **options) as socket,
+            session.ws_connect(url, heartbeat=_PING_SECONDS, **options) as socket,
         ):
             yield socket
 

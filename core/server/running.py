@@ -23,6 +23,7 @@ from core.store.surroundings import Closed, default_surroundings
 from core.support.errors import Refusal
 from core.support.file_lock import try_lock
 
+_PROBE_SECONDS = 15
 _SHUTDOWN_SECONDS = 5
 _KEEP_ALIVE_SECONDS = 100
 """Longer than clients keep an idle connection (Go: 90 s), so that none sends a request on one that is being closed."""
@@ -68,6 +69,8 @@ async def _serve(service: Service, worker: Worker, certificate: Certificate, lis
         http="httptools",
         # The library `websockets` refuses the slash in kubectl's "SPDY/3.1+portforward.k8s.io".
         ws="wsproto",
+        # A client that pauses cannot answer pings; `_probe_idle_clients` finds those that are gone.
+        ws_ping_interval=None,
         ws_per_message_deflate=False,
         ws_max_size=limits.CLUSTER_BYTES,
         lifespan="off",
@@ -107,7 +110,17 @@ def listen(host: str, port: int) -> socket.socket:
     # Connections inherit this. asyncio sets it only for sockets that name their protocol (`base_events._set_nodelay`),
     # and without it each answer's body waits 40 ms for the acknowledgement of its headers.
     listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    _probe_idle_clients(listener)
     return listener
+
+
+def _probe_idle_clients(listener: socket.socket) -> None:
+    """Have the system probe idle connections, so that the streams of a client that has vanished end (tcp(7))."""
+    listener.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+    # TCP_KEEPALIVE is macOS's name for TCP_KEEPIDLE.
+    for name in ("TCP_KEEPIDLE", "TCP_KEEPALIVE", "TCP_KEEPINTVL"):
+        if hasattr(socket, name):
+            listener.setsockopt(socket.IPPROTO_TCP, getattr(socket, name), _PROBE_SECONDS)
 
 
 def _is_wildcard(host: str) -> bool:

@@ -80,13 +80,15 @@ def test_a_request_to_a_cluster_is_named_as_in_the_console(line: str, action: st
     assert (request.action, request.subject) == (action, subject)
 
 
-def test_a_connection_sends_without_waiting_for_acknowledgements() -> None:
+def test_a_connection_sends_without_delay_and_is_probed_while_idle() -> None:
     with (
         listen("127.0.0.1", 0) as listener,
         socket.create_connection(listener.getsockname()),
         listener.accept()[0] as connection,
     ):
         assert connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY)
+        assert connection.getsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE)
+        assert connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPINTVL) == 15
 
 
 def test_a_rate_allows_a_burst_and_then_its_pace_for_each_key() -> None:
