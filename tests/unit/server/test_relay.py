@@ -26,6 +26,7 @@ async def ended_command(code: int | None) -> AsyncIterator[ClientWebSocketRespon
         await socket.prepare(request)
         for content in OUTPUT:
             await socket.send_bytes(content)
+        assert request.transport is not None
         if code is not None:
             request.transport.write(b"\x88\x02" + code.to_bytes(2))
         request.transport.close()
@@ -42,8 +43,9 @@ async def ended_command(code: int | None) -> AsyncIterator[ClientWebSocketRespon
 async def relayed(code: int | None, *inputs: bytes) -> list[bytes | int]:
     """What a slow client gets that sends these inputs: the messages, then the code of the close frame."""
     incoming, outgoing = asyncio.Queue[Message](), []
-    for message in ({"type": "websocket.connect"}, *({"type": "websocket.receive", "bytes": one} for one in inputs)):
-        incoming.put_nowait(message)
+    incoming.put_nowait({"type": "websocket.connect"})
+    for content in inputs:
+        incoming.put_nowait({"type": "websocket.receive", "bytes": content})
 
     async def send(message: Message) -> None:
         await asyncio.sleep(0.01)
