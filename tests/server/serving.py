@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import re
 import subprocess
@@ -24,6 +25,7 @@ from core.remote.login.stored import Login, write_login
 from core.remote.login.stored import Server as Address
 from core.server.state.state import State
 from core.server.state.tokens import Rights
+from core.simulator.client import Client
 from tests.simulator.home import PATIENCE, Home
 from tests.simulator.lab import deployed
 
@@ -110,6 +112,7 @@ class Server:
         self.log = directory / "server.log"
         self.url = "https://127.0.0.1:0"
         self.process: subprocess.Popen[bytes] | None = None
+        self.homes = [self.home]
         self._administrator = ""
 
     def start(self) -> None:
@@ -173,6 +176,7 @@ class Server:
         home = Home(self.directory / name)
         address = Address(self.url, self.certificate.read_text(), PINNED_NAME)
         write_login(home.path, Login(address, self.caller(name, role, *rights).secret))
+        self.homes.append(home)
         return home
 
     def close(self) -> None:
@@ -184,7 +188,10 @@ class Server:
 
 @contextmanager
 def serving(directory: Path, document: str = "", settings: str = "") -> Iterator[Server]:
-    """A running server, whose home has this document of lab deployed; nothing unexpected may be in its log."""
+    """A running server, whose home has this document of lab deployed; nothing unexpected may be in its log.
+
+    The simulators of its home and of its users' homes end with it.
+    """
     server = Server(directory)
     server.configure(settings)
     with deployed(server.home.path, document) if document else nullcontext():
@@ -193,6 +200,8 @@ def serving(directory: Path, document: str = "", settings: str = "") -> Iterator
             yield server
         finally:
             server.close()
+            for home in server.homes:
+                asyncio.run(Client(home.path).stop())
     assert "Traceback" not in server.log.read_text(), server.log.read_text()
 
 
