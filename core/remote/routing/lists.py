@@ -126,7 +126,7 @@ class AllConnections:
 class AllGuards:
     """Implements `GuardState`: the user's guardrails apply everywhere, the server's to its environments.
 
-    Each query reads the overview first, so that queries made together share one request.
+    The queries of a console's refresh read the overview first, so that they share one request.
     """
 
     def __init__(
