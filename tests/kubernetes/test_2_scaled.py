@@ -79,17 +79,20 @@ def _replica_nodes(lab: Lab, *, ready: bool) -> list[str]:
     return [replica["node"] for replica in replicas if replica["ready"] or not ready]
 
 
+@pytest.mark.long
 def test_a_recreated_node_runs_pods(deployed: Lab, kubeconfig: Path) -> None:
-    _scale(deployed, "scale-workers-up")
-    assert ("kube-4", True) in _nodes(deployed)
-    _run_on(deployed, kubeconfig, "kube-4")
-    deployed.kubectl(kubeconfig, "delete", "pod", "probe", "--wait=true", "--grace-period=1")
-    _scale(deployed, "scale-workers-down")
+    for _ in range(2):
+        _scale(deployed, "scale-workers-up")
+        assert ("kube-4", True) in _nodes(deployed)
+        _run_on(deployed, kubeconfig, "kube-4")
+        deployed.kubectl(kubeconfig, "delete", "pod", "probe", "--wait=true", "--grace-period=1")
+        _scale(deployed, "scale-workers-down")
     assert deployed.plan("lab") == []
 
 
-def test_endpoints_follow_the_number_of_gateways(deployed: Lab) -> None:
+def test_endpoints_follow_the_number_of_gateways_up_to_their_maximum(deployed: Lab) -> None:
     _scale(deployed, "scale-gateways-up")
+    assert "maximum of 2 reached" in deployed.run("action", "lab/alpha", "scale-gateways-up", code=4)
     public = {e["address"] for e in deployed.json("endpoints", "lab") if e["scope"] == "public"}
     assert len(public) == 2
     for address in public:
@@ -126,12 +129,6 @@ def test_a_refused_action_says_why_and_changes_nothing(deployed: Lab, action: st
         deployed.run("action", target, "scale-pod-up")
 
 
-def test_the_maximum_is_refused_with_the_number(deployed: Lab) -> None:
-    _scale(deployed, "scale-gateways-up")
-    assert "maximum of 2 reached" in deployed.run("action", "lab/alpha", "scale-gateways-up", code=4)
-    _scale(deployed, "scale-gateways-down")
-
-
 def test_replicas_are_recreated_and_containers_restarted(deployed: Lab) -> None:
     before = {replica["name"] for replica in deployed.component("lab", "web")["instances"]}
     deployed.run("action", "lab/web", "recreate-pod")
@@ -150,6 +147,7 @@ def test_kubectl_drains_a_node(deployed: Lab, kubeconfig: Path) -> None:
     deployed.kubectl(kubeconfig, "uncordon", "kube-3")
 
 
+@pytest.mark.long
 def test_a_node_that_someone_deleted_is_registered_again(deployed: Lab, kubeconfig: Path) -> None:
     deployed.kubectl(kubeconfig, "delete", "node", "kube-3")
     assert "restarted kubelet.service" in deployed.run("deploy", "lab")

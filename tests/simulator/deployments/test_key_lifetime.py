@@ -19,6 +19,8 @@ from core.store.store import Store
 from tests.simulator.lab import deployed
 from tests.simulator.scenario import Scenario
 
+pytestmark = pytest.mark.long
+
 TEXT = """\
 environment: lab
 provider: {kind: simulated}

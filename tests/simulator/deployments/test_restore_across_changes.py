@@ -26,6 +26,8 @@ from tests.simulator.admin_lab import AdminLab
 from tests.simulator.lab import deployed
 from tests.simulator.scenario import Scenario
 
+pytestmark = pytest.mark.long
+
 TEXT = """\
 environment: lab
 provider: {kind: simulated}
