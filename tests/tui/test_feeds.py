@@ -23,15 +23,17 @@ async def until(holds: Callable[[], bool]) -> None:
             await asyncio.sleep(0)
 
 
-async def test_a_failed_connection_is_reported_and_retried() -> None:
+async def test_a_failed_connection_is_reported_until_a_retry_succeeds() -> None:
     fake, board, notices = landscape(), Board(), list[str]()
     fake.failures["connect"] = Trouble("no database", where="/data", fix="make it readable")
-    feeds = Feeds(fake.connect, SharedState(clock=lambda: NOON), board, lambda: None, notices.append)
+    shared = SharedState(clock=lambda: NOON)
+    feeds = Feeds(fake.connect, shared, board, lambda: None, notices.append, withdraw=notices.remove)
     task = asyncio.create_task(feeds.run())
     await until(lambda: notices == ["/data: no database – make it readable"])
     fake.failures.clear()
     feeds.retry()
     await until(lambda: len(board) == 3)
+    assert notices == []
     task.cancel()
 
 

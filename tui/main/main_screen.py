@@ -99,7 +99,13 @@ class MainScreen(BaseScreen, inherit_bindings=False):
         self.contexts = KubeContexts(self, self.prompt, self.usages, None if first else start_options or StartOptions())
         self.first_use = FirstUse(self, self.prompt)
         self.feeds = Feeds(
-            connect, shared, self.board, self.board_changed, self._report_error, first=self.contexts.read
+            connect,
+            shared,
+            self.board,
+            self.board_changed,
+            self._report_error,
+            withdraw=self._withdraw_error,
+            first=self.contexts.read,
         )
         self.changes = EnvironmentChanges(self)
         self.refreshing = False
@@ -184,6 +190,11 @@ class MainScreen(BaseScreen, inherit_bindings=False):
 
     def _report_error(self, text: str) -> None:
         self.show_notice(Notice(text))
+
+    def _withdraw_error(self, text: str) -> None:
+        notice = self.query_one(NoticeLine)
+        if notice.text == text:
+            notice.dismiss()
 
     # Messages
 

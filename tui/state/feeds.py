@@ -25,7 +25,7 @@ class Feeds:
     """Updates the board; a lost environment never delays others.
 
     `changed` is called after each update of the board, `notify` with each message for the user,
-    `first` before each reading of the database.
+    `withdraw` with a message that no longer holds, `first` before each reading of the database.
     """
 
     def __init__(
@@ -36,6 +36,7 @@ class Feeds:
         changed: Callable[[], None],
         notify: Callable[[str], None],
         *,
+        withdraw: Callable[[str], None] = lambda _: None,
         first: Callable[[], Awaitable[None]] | None = None,
     ) -> None:
         self._connect = connect
@@ -43,10 +44,11 @@ class Feeds:
         self._board = board
         self._changed = changed
         self._notify = notify
+        self._withdraw = withdraw
         self._first = first
         self._watches: dict[str, asyncio.Task[None]] = {}
         self._wake = asyncio.Event()
-        self._list_error = ""
+        self._error = ""
 
     async def run(self) -> None:
         """Update the board until cancelled."""
@@ -77,7 +79,8 @@ class Feeds:
             try:
                 return await self._connect()
             except Exception as error:
-                self._notify(describe_error(error))
+                self._error = describe_error(error)
+                self._notify(self._error)
             await self._pause(delay)
             delay = min(delay * 2, _LONGEST_DELAY)
 
@@ -96,10 +99,12 @@ class Feeds:
         self._changed()
 
     def _report_once(self, text: str) -> None:
-        """Report an error of the list once, not each time that it recurs."""
-        if text and text != self._list_error:
+        """Report an error of the list once, not each time that it recurs, and withdraw it when it is over."""
+        if text and text != self._error:
             self._notify(text)
-        self._list_error = text
+        elif self._error and not text:
+            self._withdraw(self._error)
+        self._error = text
 
     async def _watch(self, name: str) -> None:
         delay = _FIRST_DELAY

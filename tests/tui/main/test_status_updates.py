@@ -11,6 +11,7 @@ from tests.tui.conftest import Open
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import lab
 from tui.widgets.glyphs import ASCII
+from tui.widgets.messages import Notice
 
 SIZES = [(80, 24), (160, 45)]
 
@@ -64,6 +65,31 @@ async def test_an_unreadable_list_is_reported_and_known_environments_remain(cons
         await driven.press("f5")
         await driven.until(lambda: driven.notice == "the database is locked – close the other writer")
         assert "workers 3/3" in driven.tree
+
+
+async def test_the_error_disappears_when_the_list_is_readable_again(console: Open, fake: FakeBackend) -> None:
+    async with console() as driven:
+        fake.failures["environments"] = Trouble("the server does not answer")
+        await driven.press("f5")
+        await driven.until(lambda: driven.notice == "the server does not answer")
+        fake.failures.clear()
+        fake.statuses["new"] = replace(fake.statuses["shop-test"], environment="new")
+        await driven.press("f5")
+        await driven.until(lambda: "new" in driven.tree)
+        assert driven.notice == ""
+
+
+async def test_a_later_notice_remains_when_the_list_is_readable_again(console: Open, fake: FakeBackend) -> None:
+    async with console() as driven:
+        fake.failures["environments"] = Trouble("the server does not answer")
+        await driven.press("f5")
+        await driven.until(lambda: driven.notice == "the server does not answer")
+        driven.main.show_notice(Notice("the export failed"))
+        fake.failures.clear()
+        fake.statuses["new"] = replace(fake.statuses["shop-test"], environment="new")
+        await driven.press("f5")
+        await driven.until(lambda: "new" in driven.tree)
+        assert driven.notice == "the export failed"
 
 
 async def test_unreadable_endpoints_are_reported(console: Open, fake: FakeBackend) -> None:
