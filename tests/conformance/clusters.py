@@ -9,9 +9,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from tests.kubernetes.lab import HOST_LINK, Lab, document
-
-_SUBNETS = {"calico": "10.93.0.0/24", "flannel": "10.94.0.0/24"}
+from tests.conformance.documents import cluster_document, environment_name
+from tests.kubernetes.lab import HOST_LINK, Lab
 
 _FENCE = """\
 table inet {name} {{
@@ -33,27 +32,22 @@ _NO_FENCE = "table inet {name}\ndelete table inet {name}\n"
 
 @dataclass(frozen=True)
 class Cluster:
-    """The README's cluster without its application, on another `network` and with further `fields`."""
+    """The cluster on a `network`."""
 
     lab: Lab
     network: str
-    fields: dict[str, Any]
 
     @property
     def environment(self) -> str:
-        """The name of the environment, its bridge and its fence."""
-        return f"on-{self.network}"
+        return environment_name(self.network)
 
     @property
     def kubeconfig(self) -> Path:
         return self.lab.home / f"{self.environment}.kubeconfig"
 
-    def deploy(self, **more_fields: Any) -> None:
-        readme = json.loads(document(self.lab.registry, network=self.network, **self.fields, **more_fields))
-        provider = {"kind": "nspawn", "subnet": _SUBNETS[self.network], "bridge": self.environment}
-        declared = {"environment": self.environment, "provider": provider, "components": readme["components"][:1]}
+    def deploy(self, **fields: Any) -> None:
         file = self.lab.home / f"{self.environment}.yaml"
-        file.write_text(json.dumps(declared))
+        file.write_text(json.dumps(cluster_document(self.lab.registry, self.network, **fields)))
         self.lab.run("apply", str(file))
         self.lab.run("deploy", self.environment)
         self.kubeconfig.touch(mode=0o600)
@@ -69,9 +63,9 @@ class Cluster:
         return self.lab.kubectl(self.kubeconfig, *arguments)
 
 
-def running(lab: Lab, network: str, **fields: Any) -> Iterator[Cluster]:
+def running(lab: Lab, network: str) -> Iterator[Cluster]:
     """A deployed cluster, fenced from then on until its machines are gone: the tests name outside hosts."""
-    cluster = Cluster(lab, network, fields)
+    cluster = Cluster(lab, network)
     _nft(_NO_FENCE, cluster)
     cluster.deploy()
     _nft(_FENCE, cluster)

@@ -46,4 +46,4 @@ def calico(lab: Lab) -> Iterator[Cluster]:
 @pytest.fixture(scope="session")
 def flannel(lab: Lab) -> Iterator[Cluster]:
     """The same on Flannel, with three control planes."""
-    yield from running(lab, "flannel", control_plane={"count": 3})
+    yield from running(lab, "flannel")

@@ -12,12 +12,12 @@ from tests.kubernetes.lab import Lab
 from tests.mirror import registry
 from tests.vms.config_drive import NAME, USER
 from tests.vms.deployment import ENVIRONMENT, deploy, page, until
+from tests.vms.documents import docker_components
 from tests.vms.machine import VirtualMachine, virtual_machine
 from tests.vms.network import MTU, NAMESPACE, OUTSIDE_ADDRESS, OUTSIDE_NAME, ROUTER, cloud_network
 
 pytestmark = pytest.mark.long
 
-SITE = {"name": "site", "image": "nginx:1.29", "ports": [{"port": 80, "scope": "public"}]}
 NGINX = "$(pgrep -o nginx)"
 IN_CONTAINER = f"nsenter --mount --net --target {NGINX}"
 
@@ -34,8 +34,7 @@ def lab(machine: VirtualMachine, tmp_path_factory: pytest.TempPathFactory) -> It
     """The deployment starts as soon as the machine lets anybody log in."""
     with registry.serving(f"{ROUTER}:5000", NAMESPACE, ["nginx"]) as url:
         inside = Lab(tmp_path_factory.mktemp("home"), url, machine.network.enter)
-        host = {"kind": "DockerStandaloneHost", "name": "box", "registry": {"mirror": url}, "applications": [SITE]}
-        deploy(inside, [machine.entry("docker-host")], [host])
+        deploy(inside, [machine.entry("docker-host")], docker_components(url))
         yield inside
 
 

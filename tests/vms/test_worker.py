@@ -15,9 +15,10 @@ from typing import Any
 import pytest
 
 from tests.kubernetes.inventory_machines import Entry, machines
-from tests.kubernetes.lab import Lab, current_kubectl, document, publishers_address
+from tests.kubernetes.lab import Lab, current_kubectl, publishers_address
 from tests.mirror import publishers, registry
 from tests.vms.deployment import ENVIRONMENT, deploy, page, until
+from tests.vms.documents import cluster_components
 from tests.vms.machine import VirtualMachine, virtual_machine
 from tests.vms.network import MTU, NAMESPACE, OUTSIDE_ADDRESS, OUTSIDE_NAME, ROUTER, SUBNET, cloud_network
 
@@ -88,10 +89,9 @@ def cluster(
     pod_network: str, others: list[Entry], machine: VirtualMachine, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[Cluster]:
     with registry.serving(f"{ROUTER}:5000", NAMESPACE) as url, publishers.serving(publishers_address(url), NAMESPACE):
-        lab, single = Lab(tmp_path_factory.mktemp("home"), url, machine.network.enter), {"count": 1, "max": 1}
+        lab = Lab(tmp_path_factory.mktemp("home"), url, machine.network.enter)
         lab.configure()
-        declared = json.loads(document(url, workers=single, gateways=single, network=pod_network))
-        deploy(lab, [*others, machine.entry("worker")], declared["components"])
+        deploy(lab, [*others, machine.entry("worker")], cluster_components(url, pod_network))
         deployed = Cluster(lab, machine)
         deployed.kubeconfig.write_text(lab.run("kubeconfig", f"{ENVIRONMENT}/alpha"))
         for name, node in PODS.items():

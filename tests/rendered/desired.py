@@ -1,0 +1,147 @@
+"""Collects what the steps of a deployment want on machines and in the cluster, without running any of them."""
+
+from __future__ import annotations
+
+import json
+import tempfile
+from collections import defaultdict
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from functools import partial
+from pathlib import Path
+from typing import Any
+from unittest.mock import patch
+
+from core.cluster.context import ClusterContext
+from core.cluster.daemons.addons import ADDONS, addon_objects
+from core.cluster.daemons.docker_engine import cgroup_parent
+from core.cluster.daemons.etcd import etcd_state, initial_file, peer_url
+from core.cluster.daemons.network import flannel_configuration
+from core.cluster.daemons.system_objects import Manifest
+from core.cluster.nodes.calico import CONTROLLERS
+from core.cluster.plan import steps as phases
+from core.cluster.plan.graph import cluster_steps
+from core.cluster.spec.blueprint import Blueprint, Quirks
+from core.cluster.spec.certificates import cluster_leaves, node_leaves
+from core.cluster.spec.keyring import ENCRYPTION, Key, configuration
+from core.cluster.spec.pki import Leaf, Pair, Pki
+from core.environment.context import EnvironmentContext
+from core.environment.docker_hosts.engine import machine_steps
+from core.environment.host_context import HostContext
+from core.machines.state import DesiredState
+from core.model.checks.addons import enabled_addons
+from core.model.document import parse
+from core.model.ports.allocation import ALL_PORTS
+from core.providers.base import CloudMachine
+from core.providers.machine_context import MachineContext
+from core.store.store import Store
+from core.workloads.docker.configuration import container_configuration
+from core.workloads.docker.labels import Owner
+from core.workloads.docker.placement import place_applications
+from core.workloads.pods.ports import desired_services
+from core.workloads.pods.rendering import workload_manifest
+from tests.rendered.suites import Document
+from tests.vms.config_drive import USER
+
+
+@dataclass
+class Desired:
+    """The `states` of each machine, the `objects` in the API, and `settings` that go elsewhere, each by its title."""
+
+    versions: dict[str, str] = field(default_factory=dict)
+    certificates: list[Leaf] = field(default_factory=list)
+    states: dict[str, list[DesiredState]] = field(default_factory=partial(defaultdict, list))
+    objects: list[Manifest] = field(default_factory=list)
+    settings: dict[str, Any] = field(default_factory=dict)
+
+
+class Placeholders(Pki):
+    """Has the names of keys and certificates in their place."""
+
+    def authority(self, name: str) -> bytes:
+        return f"<authority {name}>".encode()
+
+    def pair(self, file: str) -> Pair:
+        return Pair(f"<certificate {file}>".encode(), f"<key {file}>".encode())
+
+    def secret(self, name: str) -> bytes:
+        return configuration([Key("key-1", "<secret>")]) if name == ENCRYPTION else f"<secret {name}>".encode()
+
+
+def collect(document: Document, quirks: Callable[[str], Quirks]) -> Desired:
+    """All that a first deployment of the document brings to machines with these quirks, by their names."""
+    desired = Desired()
+    with tempfile.TemporaryDirectory() as home, Store(Path(home)) as store, _recording(desired):
+        context = EnvironmentContext(store, parse(json.dumps(document)))
+        context.load_components()
+        for cluster in context.clusters.values():
+            cluster.blueprint.pki = Placeholders(Path(home))
+            cluster.blueprint.quirks = {node.name: quirks(node.name) for node in cluster.blueprint.layout.nodes}
+            _add_cluster(desired, context, cluster)
+        for host in context.hosts.values():
+            host.quirks = quirks(host.node.name)
+            _add_host(desired, context, host)
+    return desired
+
+
+@contextmanager
+def _recording(desired: Desired) -> Iterator[None]:
+    """Note the state or the objects of each step that is made in the block."""
+    state_step, objects_step = MachineContext.state_step, phases.objects_step
+
+    def note_state(context: MachineContext, phase: str, title: str, node: Any, state: Any, **options: Any) -> Any:
+        desired.states[node.name].append(state())
+        return state_step(context, phase, title, node, state, **options)
+
+    def note_objects(context: ClusterContext, phase: str, title: str, objects: Callable[[], Any], requires: Any) -> Any:
+        desired.objects += objects()
+        return objects_step(context, phase, title, objects, requires)
+
+    with patch.object(MachineContext, "state_step", note_state), patch.object(phases, "objects_step", note_objects):
+        yield
+
+
+def _add_cluster(desired: Desired, context: EnvironmentContext, cluster: ClusterContext) -> None:
+    blueprint = cluster.blueprint
+    cluster_steps(cluster, partial(context.machine_spec, blueprint.cluster), members=None)
+    _add_etcd(desired, blueprint)
+    _add_network(desired, blueprint)
+    desired.versions |= blueprint.versions
+    desired.certificates += cluster_leaves()
+    desired.certificates += [leaf for node in blueprint.layout.nodes for leaf in node_leaves(blueprint, node)]
+    addons = enabled_addons(context.environment, cluster.name, offered=())
+    desired.objects += [item for addon in ADDONS if addon.name in addons for item in addon_objects(addon, blueprint)]
+    desired.objects += _pod_objects(context, cluster.name)
+
+
+def _add_etcd(desired: Desired, blueprint: Blueprint) -> None:
+    voters = [blueprint.layout.node(name) for name in blueprint.voters]
+    first_start = initial_file(
+        {node.name: peer_url(blueprint, node) for node in voters}, existing=False, token="<token>"
+    )
+    for node in voters:
+        desired.states[node.name] += [etcd_state(blueprint, node), DesiredState(files=(first_start,))]
+
+
+def _add_network(desired: Desired, blueprint: Blueprint) -> None:
+    network = blueprint.cluster.network
+    settings = CONTROLLERS if network == "calico" else json.loads(flannel_configuration(blueprint))
+    desired.settings[f"settings of {network} in etcd"] = settings
+
+
+def _pod_objects(context: EnvironmentContext, cluster: str) -> Iterator[Manifest]:
+    for pod in context.environment.pods(cluster):
+        yield from (service.manifest for service in desired_services(context.environment, cluster, pod, ()))
+        yield workload_manifest(pod, {application.name: {} for application in pod.applications}) or {}
+
+
+def _add_host(desired: Desired, context: EnvironmentContext, host: HostContext) -> None:
+    name = host.node.name
+    context.machines[name] = CloudMachine(name, name, "running", host.node.address, user=USER)
+    machine_steps(host, partial(context.machine_spec, host.host))
+    owner, placements = Owner(context.name, host.component), place_applications(host.host, {}, {}, ALL_PORTS)
+    for application in host.host.applications:
+        desired.settings[f"container {application.name}"] = container_configuration(
+            owner, application, {}, placements[application.name], cgroup_parent(host.known_quirks)
+        )
