@@ -1,4 +1,4 @@
-"""Links and paths in the manual lead to something, and the README leads to every page."""
+"""Links and paths in the manual lead to something, and its index leads to every page."""
 
 from __future__ import annotations
 
@@ -32,9 +32,10 @@ def test_every_module_that_a_page_runs_exists(page: str) -> None:
     assert [path for path in paths if not (path.with_suffix(".py").exists() or (path / "__main__.py").exists())] == []
 
 
-def test_the_readme_links_to_every_page() -> None:
-    linked = {file for file, _ in links("README.md")}
-    assert [page for page in PAGES if ROOT / page not in linked | {ROOT / "README.md"}] == []
+def test_the_readme_links_to_the_index_and_that_to_every_page() -> None:
+    linked = {file for file, _ in links("docs/README.md")}
+    assert [page for page in PAGES if ROOT / page not in linked] == ["docs/README.md"]
+    assert (ROOT / "docs/README.md", "") in links("README.md")
 
 
 def test_the_architecture_names_every_package_of_core() -> None:
