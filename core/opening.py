@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from core.api.home.prompts import Prompts
     from core.api.team.interface import LoginApi
     from core.backend import Backend
+    from core.remote.backend import TeamBackend
 
 
 def open_for_command(prompts: Prompts | None, *, local: bool = False) -> AbstractAsyncContextManager[BackendApi]:
@@ -38,7 +39,7 @@ def _is_logged_in() -> bool:
     return os.path.exists(home_directory() / LOGIN)  # noqa: PTH110 (it never raises, and the store says what is wrong)
 
 
-def _backend_class(*, local: bool = False) -> type[Backend]:
+def _backend_class(*, local: bool = False) -> type[Backend | TeamBackend]:
     if not local and _is_logged_in():
         from core.remote.backend import TeamBackend
 

@@ -8,6 +8,7 @@ from typing import Protocol
 
 from core.api.home.guards import GuardsApi
 from core.api.home.journal import JournalApi
+from core.api.home.machines import MachinesApi
 from core.api.logs import LogRecord
 from core.api.objects import ClusterRef
 from core.api.operations import Result
@@ -75,3 +76,7 @@ class NodeAccess(Protocol):
     async def stop_containers(self, cluster: ClusterRef, pod: PodRow) -> int:
         """Stop the running containers of a pod in its node's container runtime; returns their number."""
         ...
+
+
+class MachinesPart(MachinesApi, NodeAccess, Protocol):
+    """The backend's part for machines, which front ends and operations share."""

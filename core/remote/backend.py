@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from core.api.objects import ClusterRef
 from core.api.status import EnvironmentStatus
 from core.backend import Backend
+from core.backend.base import BaseBackend
 from core.operations.connections import ClusterConnections
 from core.remote.client import Client
 from core.remote.login.stored import require_login
@@ -17,30 +18,48 @@ from core.remote.parts.files import ServerFiles
 from core.remote.parts.machines import ServerApplications, ServerMachines
 from core.remote.parts.runs import ServerForeground, ServerPlans, ServerRuns
 from core.remote.routing.lists import AllConnections, AllEnvironments, AllGuards, AllJournals, LastAnswer
-from core.remote.routing.places import Places, Routed
+from core.remote.routing.machines import AllApplications, AllKubeconfigs, AllMachines
+from core.remote.routing.places import Places, Router
+from core.remote.routing.runs import AllForeground, AllMaintenance, AllPlans, AllRuns
 from core.remote.tasks import Tasks
 from core.store.store import Store
 
 if TYPE_CHECKING:
-    from core.remote.team import Team
+    from core.api.home.applications import ApplicationsApi
+    from core.api.home.artifacts import ArtifactsApi
+    from core.api.home.backups import RestoresApi, TransferApi
+    from core.api.home.catalogue import CatalogueApi
+    from core.api.home.documents import DocumentsApi
+    from core.api.home.environments import EnvironmentsApi
+    from core.api.home.foreground import ForegroundApi
+    from core.api.home.kubeconfigs import KubeconfigsApi
+    from core.api.home.maintenance import MaintenanceApi
+    from core.api.home.orphans import OrphansApi
+    from core.api.home.plans import PlansApi
+    from core.api.home.prompts import Prompts
+    from core.api.home.runs import RunsApi
+    from core.api.home.trash import TrashApi
+    from core.api.home.versions import VersionsApi
+    from core.api.team.interface import TeamApi
+    from core.backend.worker import Worker
+    from core.operations.home import GuardState, JournalWriter, MachinesPart
 
 
-class TeamBackend(Backend):
-    """Implements `BackendApi`: each part of the home is joined with the server's, and live views use them unchanged.
+class TeamBackend(BaseBackend):
+    """Implements `BackendApi`: each part of the home is joined with the server's, and live views use them unchanged."""
 
-    Its parts have the protocols of `Backend`'s, but are not of their classes.
-    """
-
-    def __init__(self, store: Store | None = None, **options: Any) -> None:
+    def __init__(
+        self, store: Store | None = None, *, worker: Worker | None = None, prompts: Prompts | None = None
+    ) -> None:
         store = store or Store()
         self.client = Client(store.home, require_login(store.home))
         self.tasks = Tasks(self.client)
-        self.held = ServerEnvironments(self.client)
-        self._listed = LastAnswer(self.held.list, list[EnvironmentStatus]())
-        self._overview = LastAnswer(self.held.overview, Overview())
-        super().__init__(store, **options)
-        joined: Any = AllGuards(self.places, self.guards, self.held, self._overview)
-        self.guards = joined
+        self._remote = ServerEnvironments(self.client)
+        self._listed = LastAnswer(self._remote.list, list[EnvironmentStatus]())
+        self._overview = LastAnswer(self._remote.overview, Overview())
+        super().__init__(store, worker=worker, prompts=prompts)
+        self._places = self._hosted(Places(store))
+        self._router = Router(self._places)
 
     async def close(self) -> None:
         self._listed.close()
@@ -51,11 +70,7 @@ class TeamBackend(Backend):
             await self.client.close()
 
     @cached_property
-    def places(self) -> Places:
-        return self._hosted(Places(self.store))
-
-    @cached_property
-    def own(self) -> Backend:
+    def _local(self) -> Backend:
         """The home alone, on the same worker; none of its parts that this one uses holds a connection."""
         return Backend(self.store, worker=self._worker, prompts=self._prompts)
 
@@ -63,107 +78,111 @@ class TeamBackend(Backend):
         async def listed() -> list[ClusterRef]:
             return clusters_of(await self._listed.read())
 
-        return AllConnections(self.places, super()._open_stored, ProxyConnections(self.client, self.held), listed)
+        return AllConnections(self._places, super()._open_stored, ProxyConnections(self.client, self._remote), listed)
 
     @cached_property
-    def environments(self) -> Any:
-        return AllEnvironments(self.places, self.own.environments, self.held, self._listed)
+    def guards(self) -> GuardState:
+        return AllGuards(self._places, self._local_guards, self._remote, self._overview)
 
     @cached_property
-    def journal(self) -> Any:
-        return AllJournals(self.places, self.own.journal, self.held)
+    def environments(self) -> EnvironmentsApi:
+        return AllEnvironments(self._router, self._local.environments, self._remote, self._listed)
 
     @cached_property
-    def machines(self) -> Any:
+    def journal(self) -> JournalWriter:
+        return AllJournals(self._places, self._local.journal, self._remote)
+
+    @cached_property
+    def machines(self) -> MachinesPart:
         from core.backend.machines.service import Machines
 
-        return Routed(self.places, self._hosted(Machines(self.store, self._access)), ServerMachines(self.client))
+        return AllMachines(self._router, self._hosted(Machines(self.store, self._access)), ServerMachines(self.client))
 
     @cached_property
-    def applications(self) -> Any:
-        return Routed(self.places, self.own.applications, ServerApplications(self.client))
+    def applications(self) -> ApplicationsApi:
+        return AllApplications(self._router, self._local.applications, ServerApplications(self.client))
 
     @cached_property
-    def documents(self) -> Any:
+    def documents(self) -> DocumentsApi:
         from core.remote.parts.documents import ServerDocuments
         from core.remote.routing.documents import AllDocuments
 
-        return AllDocuments(self.places, self.own.documents, ServerDocuments(self.client))
+        return AllDocuments(self._router, self._local.documents, ServerDocuments(self.client))
 
     @cached_property
-    def catalogue(self) -> Any:
+    def catalogue(self) -> CatalogueApi:
         from core.remote.parts.documents import ServerDocuments
         from core.remote.routing.documents import AllCatalogues
 
-        return AllCatalogues(self.places, self.own.catalogue, ServerDocuments(self.client))
+        return AllCatalogues(self._places, self._local.catalogue, ServerDocuments(self.client))
 
     @cached_property
-    def runs(self) -> Any:
-        return Routed(self.places, self.own.runs, ServerRuns(self.client, self.tasks))
+    def runs(self) -> RunsApi:
+        return AllRuns(self._router, self._local.runs, ServerRuns(self.client, self.tasks))
 
     @cached_property
-    def plans(self) -> Any:
-        return Routed(self.places, self.own.plans, ServerPlans(self.client))
+    def plans(self) -> PlansApi:
+        return AllPlans(self._router, self._local.plans, ServerPlans(self.client))
 
     @cached_property
-    def held_runs(self) -> ServerForeground:
+    def foreground(self) -> ForegroundApi:
+        return AllForeground(self._router, self._local.foreground, self._remote_runs, self.tasks)
+
+    @cached_property
+    def maintenance(self) -> MaintenanceApi:
+        return AllMaintenance(self._router, self._local.maintenance, self._remote_runs)
+
+    @cached_property
+    def kubeconfigs(self) -> KubeconfigsApi:
+        return AllKubeconfigs(self._router, self._local.kubeconfigs, ProxyKubeconfigs(self.client, self._remote))
+
+    @cached_property
+    def transfer(self) -> TransferApi:
+        from core.remote.routing.maintenance import AllTransfer
+
+        return AllTransfer(self._router, self._local.transfer, self._remote_files)
+
+    @cached_property
+    def restores(self) -> RestoresApi:
+        from core.remote.routing.maintenance import AllRestores
+
+        return AllRestores(self._places, self._local.restores, self._remote_files, self._remote)
+
+    @cached_property
+    def trash(self) -> TrashApi:
+        from core.remote.routing.maintenance import AllTrash
+
+        return AllTrash(self._local.trash, self._remote_files)
+
+    @cached_property
+    def artifacts(self) -> ArtifactsApi:
+        from core.remote.routing.maintenance import LocalArtifacts
+
+        return LocalArtifacts(self._places, self._local.artifacts, self._remote)
+
+    @cached_property
+    def orphans(self) -> OrphansApi:
+        from core.remote.routing.maintenance import LocalOrphans
+
+        return LocalOrphans(self._local.orphans, self._remote)
+
+    @cached_property
+    def versions(self) -> VersionsApi:
+        from core.remote.routing.maintenance import AllVersions
+
+        return AllVersions(self._local.versions, self.client)
+
+    @property
+    def team(self) -> TeamApi:
+        from core.remote.moves import LocalSide
+        from core.remote.team import Team
+
+        return Team(self.client, self.tasks, self._remote_runs, self._hosted(LocalSide(self._local.records)))
+
+    @cached_property
+    def _remote_runs(self) -> ServerForeground:
         return ServerForeground(self.client, self.tasks, self._prompts)
 
     @cached_property
-    def foreground(self) -> Any:
-        from core.remote.routing.maintenance import AllForeground
-
-        return AllForeground(self.places, self.own.foreground, self.held_runs, self.tasks)
-
-    @cached_property
-    def maintenance(self) -> Any:
-        return Routed(self.places, self.own.maintenance, self.held_runs)
-
-    @cached_property
-    def kubeconfigs(self) -> Any:
-        return Routed(self.places, self.own.kubeconfigs, ProxyKubeconfigs(self.client, self.held))
-
-    @cached_property
-    def transfer(self) -> Any:
-        return Routed(self.places, self.own.transfer, self._files)
-
-    @cached_property
-    def restores(self) -> Any:
-        from core.remote.routing.maintenance import AllRestores
-
-        return AllRestores(self.places, self.own.restores, self._files, self.held)
-
-    @cached_property
-    def trash(self) -> Any:
-        from core.remote.routing.maintenance import AllTrash
-
-        return AllTrash(self.own.trash, self._files)
-
-    @cached_property
-    def artifacts(self) -> Any:
-        from core.remote.routing.maintenance import OwnArtifacts
-
-        return OwnArtifacts(self.places, self.own.artifacts, self.held)
-
-    @cached_property
-    def orphans(self) -> Any:
-        from core.remote.routing.maintenance import OwnOrphans
-
-        return OwnOrphans(self.places, self.own.orphans, self.held)
-
-    @cached_property
-    def versions(self) -> Any:
-        from core.remote.routing.maintenance import AllVersions
-
-        return AllVersions(self.places, self.own.versions, self.client)
-
-    @property
-    def team(self) -> Team:
-        from core.remote.moves import OwnSide
-        from core.remote.team import Team
-
-        return Team(self.client, self.tasks, self.held_runs, self._hosted(OwnSide(self.own.records)))
-
-    @cached_property
-    def _files(self) -> ServerFiles:
+    def _remote_files(self) -> ServerFiles:
         return ServerFiles(self.client, self.tasks)

@@ -29,15 +29,15 @@ class TeamIndex(Index):
         self._home: Path = store.home
 
     def summaries(self) -> list[EnvironmentSummary]:
-        own, url = super().summaries(), require_login(self._home).server.url
+        local, url = super().summaries(), require_login(self._home).server.url
         try:
-            held = self._get("/environments", TIMEOUT)
+            remote = self._get("/environments", TIMEOUT)
         except Trouble as trouble:
             self.troubles.append(str(trouble))
-            return own
+            return local
         return [
-            *own,
-            *(EnvironmentSummary(entry["environment"], entry["status"], entry["provider"], url) for entry in held),
+            *local,
+            *(EnvironmentSummary(entry["environment"], entry["status"], entry["provider"], url) for entry in remote),
         ]
 
     def environments(self) -> list[str]:

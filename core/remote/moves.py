@@ -26,7 +26,7 @@ from core.support.errors import Refusal
 from core.support.scratch import scratch_directory
 
 
-class OwnSide:
+class LocalSide:
     """The home's part of a move; it is hosted on the worker."""
 
     def __init__(self, records: Records) -> None:
@@ -63,19 +63,19 @@ def _require_secrets(document: Environment) -> None:
 class Moves:
     """Both directions; the file in between has a random passphrase, and is deleted."""
 
-    def __init__(self, client: Client, tasks: Tasks, own: OwnSide) -> None:
-        self._client, self._tasks, self._own = client, tasks, own
+    def __init__(self, client: Client, tasks: Tasks, local: LocalSide) -> None:
+        self._client, self._tasks, self._local = client, tasks, local
 
     async def to_server(self, environment: str, printer: Printer) -> Outcome:
         if not (await self._client.get("/identity", Identity)).administrator:
             raise NotAllowed("only an administrator may move an environment to the server")
         passphrase = secrets.token_urlsafe(32)
         with scratch_directory(self._client.home) as scratch:
-            async with self._own.exported(environment, scratch / "moved", passphrase) as sent:
+            async with self._local.exported(environment, scratch / "moved", passphrase) as sent:
                 upload = await self._tasks.upload(scratch / "moved")
-                body = {"upload": upload, "passphrase": passphrase, "secrets": sent, "author": self._own.author}
+                body = {"upload": upload, "passphrase": passphrase, "secrets": sent, "author": self._local.author}
                 outcome = await self._tasks.run(path_of(environment, "import"), body, printer)
-                entry = await self._own.forget(environment) if outcome.good else ""
+                entry = await self._local.forget(environment) if outcome.good else ""
         if not outcome.good:
             return outcome
         _warn_unless_complete(outcome.message, printer)
@@ -83,17 +83,17 @@ class Moves:
         return Outcome("succeeded", f"environment {environment} is on {self._client.server.url} now; {trash}")
 
     async def home(self, environment: str, printer: Printer) -> Outcome:
-        passphrase, held = secrets.token_urlsafe(32), ServerEnvironments(self._client)
-        was_read_only = environment in (await held.overview()).read_only
+        passphrase, remote = secrets.token_urlsafe(32), ServerEnvironments(self._client)
+        was_read_only = environment in (await remote.overview()).read_only
         with scratch_directory(self._client.home) as scratch:
             body = {"kind": "hand-over", "passphrase": passphrase}
             task = await self._tasks.download(path_of(environment, "exports"), body, scratch / "moved", printer)
             try:
                 _warn_unless_complete(
-                    await self._own.receive(scratch / "moved", passphrase, printer, task.owner), printer
+                    await self._local.receive(scratch / "moved", passphrase, printer, task.owner), printer
                 )
             except Refusal:
-                await held.set_read_only(environment, was_read_only)
+                await remote.set_read_only(environment, was_read_only)
                 raise
         trash = await self._client.message("POST", path_of(environment, "tasks", task.id, "release"))
         return Outcome("succeeded", f"environment {environment} is in this home now; {trash}")

@@ -14,7 +14,7 @@ from core.api.team.tasks import StoredPlan, StoredSecret, Task
 from core.engine.consent import Consent
 from core.engine.step import Loss
 from core.remote.client import Client, path_of
-from core.remote.moves import Moves, OwnSide
+from core.remote.moves import LocalSide, Moves
 from core.remote.parts.documents import file_body
 from core.remote.parts.runs import ServerForeground
 from core.remote.parts.secrets import read_secret_content
@@ -24,9 +24,9 @@ from core.remote.tasks import Tasks
 class Team:
     """Implements `TeamApi`."""
 
-    def __init__(self, client: Client, tasks: Tasks, runs: ServerForeground, own: OwnSide) -> None:
+    def __init__(self, client: Client, tasks: Tasks, runs: ServerForeground, local: LocalSide) -> None:
         self._client, self._tasks, self._runs = client, tasks, runs
-        self._moves = Moves(client, tasks, own)
+        self._moves = Moves(client, tasks, local)
 
     async def tokens(self) -> Sequence[Token]:
         return await self._client.get("/tokens", list[Token])

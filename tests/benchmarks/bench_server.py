@@ -22,6 +22,7 @@ from statistics import median, quantiles
 import psutil  # type: ignore[import-untyped]
 import requests
 
+from core.api.backend import ConsoleApi
 from core.api.live.clusters import Listing
 from core.api.logs import LogQuery
 from core.api.objects import ClusterRef
@@ -69,7 +70,7 @@ class Delays:
 
 
 @asynccontextmanager
-async def opened(kind: type[Backend], home: Path) -> AsyncIterator[Backend]:
+async def opened(kind: type[Backend | TeamBackend], home: Path) -> AsyncIterator[ConsoleApi]:
     with Store(home) as store:
         backend = kind(store, worker=Worker())
         try:
@@ -79,10 +80,10 @@ async def opened(kind: type[Backend], home: Path) -> AsyncIterator[Backend]:
 
 
 @asynccontextmanager
-async def following(consoles: Sequence[Backend], refs: Sequence[ClusterRef]) -> AsyncIterator[None]:
+async def following(consoles: Sequence[ConsoleApi], refs: Sequence[ClusterRef]) -> AsyncIterator[None]:
     """From the first status of each environment on each console."""
 
-    async def follow(console: Backend, environment: str, arrived: asyncio.Event) -> None:
+    async def follow(console: ConsoleApi, environment: str, arrived: asyncio.Event) -> None:
         async for _ in console.environments.changes(environment):
             arrived.set()
 
@@ -95,7 +96,9 @@ async def following(consoles: Sequence[Backend], refs: Sequence[ClusterRef]) -> 
             task.cancel()
 
 
-async def measure_delays(consoles: Sequence[Backend], refs: Sequence[ClusterRef], writers: Sequence[Cluster]) -> Delays:
+async def measure_delays(
+    consoles: Sequence[ConsoleApi], refs: Sequence[ClusterRef], writers: Sequence[Cluster]
+) -> Delays:
     delays, tasks = Delays(), []
     async with AsyncExitStack() as stack:
         for number, console in enumerate(consoles):
@@ -111,7 +114,7 @@ async def measure_delays(consoles: Sequence[Backend], refs: Sequence[ClusterRef]
     return delays
 
 
-async def log_rate(console: Backend, ref: ClusterRef) -> float:
+async def log_rate(console: ConsoleApi, ref: ClusterRef) -> float:
     """Lines a second, as the median of three."""
     rates = []
     for _ in range(3):

@@ -18,7 +18,7 @@ from core.model.schema.guardrails import Guardrail, Guardrails, matches
 from core.operations.connections import ClusterClient, ClusterConnections
 from core.operations.home import GuardState, JournalWriter, NewEntry
 from core.remote.parts.environments import Overview, ServerEnvironments
-from core.remote.routing.places import Places, Routed
+from core.remote.routing.places import Places, Router
 from core.support.errors import Trouble
 
 T = TypeVar("T")
@@ -62,24 +62,27 @@ class LastAnswer(Generic[T]):
             self._asking.cancel()
 
 
-class AllEnvironments(Routed):
+class AllEnvironments:
     """Implements `EnvironmentsApi`."""
 
     def __init__(
         self,
-        places: Places,
-        own: EnvironmentsApi,
-        held: ServerEnvironments,
+        router: Router,
+        local: EnvironmentsApi,
+        remote: ServerEnvironments,
         listed: LastAnswer[builtins.list[EnvironmentStatus]],
     ) -> None:
-        super().__init__(places, own, held)
-        self._listed = listed
+        self._local, self._remote, self._listed = local, remote, listed
         self._hidden: builtins.list[str] = []
+        self.get = router.call(local.get, remote.get)
+        self.status = router.call(local.status, remote.status)
+        self.endpoints = router.call(local.endpoints, remote.endpoints)
+        self.changes = router.stream(local.changes, remote.changes)
 
     async def list(self) -> builtins.list[EnvironmentStatus]:
-        own, held = await asyncio.gather(self._own.list(), self._listed.read())
-        statuses = {status.environment: status for status in (*held, *own)}
-        self._hidden = [status.environment for status in held if not statuses[status.environment].server]
+        local, remote = await asyncio.gather(self._local.list(), self._listed.read())
+        statuses = {status.environment: status for status in (*remote, *local)}
+        self._hidden = [status.environment for status in remote if not statuses[status.environment].server]
         return [statuses[name] for name in sorted(statuses)]
 
     def troubles(self) -> Sequence[str]:
@@ -87,8 +90,8 @@ class AllEnvironments(Routed):
         return [*filter(None, [self._listed.trouble]), *hidden]
 
     def refresh(self) -> None:
-        self._own.refresh()
-        self._held.refresh()
+        self._local.refresh()
+        self._remote.refresh()
 
 
 class AllConnections:
@@ -97,30 +100,30 @@ class AllConnections:
     def __init__(
         self,
         places: Places,
-        own: Callable[[], ClusterConnections],
-        held: ClusterConnections,
+        local: Callable[[], ClusterConnections],
+        remote: ClusterConnections,
         listed: Callable[[], Awaitable[Sequence[ClusterRef]]],
     ) -> None:
-        self._places, self._held, self._listed = places, held, listed
-        self._open_own = own
-        self._own: ClusterConnections | None = None
+        self._places, self._remote, self._listed = places, remote, listed
+        self._open_local = local
+        self._local: ClusterConnections | None = None
 
     async def clusters(self) -> Sequence[ClusterRef]:
         names = await self._places.names()
-        own = await self._opened().clusters() if names else []
-        return [*own, *(ref for ref in await self._listed() if ref.environment not in names)]
+        local = await self._opened().clusters() if names else []
+        return [*local, *(ref for ref in await self._listed() if ref.environment not in names)]
 
     async def client(self, ref: ClusterRef) -> ClusterClient:
-        return await (self._opened() if await self._places.is_here(ref.environment) else self._held).client(ref)
+        return await (self._opened() if await self._places.is_local(ref.environment) else self._remote).client(ref)
 
     async def close(self) -> None:
-        await self._held.close()
-        if self._own is not None:
-            await self._own.close()
+        await self._remote.close()
+        if self._local is not None:
+            await self._local.close()
 
     def _opened(self) -> ClusterConnections:
-        self._own = self._own or self._open_own()
-        return self._own
+        self._local = self._local or self._open_local()
+        return self._local
 
 
 class AllGuards:
@@ -130,39 +133,39 @@ class AllGuards:
     """
 
     def __init__(
-        self, places: Places, own: GuardState, held: ServerEnvironments, overview: LastAnswer[Overview]
+        self, places: Places, local: GuardState, remote: ServerEnvironments, overview: LastAnswer[Overview]
     ) -> None:
-        self._places, self._own, self._held, self._overview = places, own, held, overview
+        self._places, self._local, self._remote, self._overview = places, local, remote, overview
 
     async def read_only(self) -> frozenset[str]:
-        return await self._held_read_only() | await self._own.read_only()
+        return await self._remote_read_only() | await self._local.read_only()
 
     async def read_only_among(self, places: Iterable[str]) -> frozenset[str]:
         wanted = frozenset(places)
-        is_elsewhere = any([not await self._places.is_here(place) for place in wanted])
-        return await self._own.read_only_among(wanted) | (
-            wanted & await self._held_read_only() if is_elsewhere else set()
+        is_remote = any([not await self._places.is_local(place) for place in wanted])
+        return await self._local.read_only_among(wanted) | (
+            wanted & await self._remote_read_only() if is_remote else set()
         )
 
-    async def _held_read_only(self) -> frozenset[str]:
+    async def _remote_read_only(self) -> frozenset[str]:
         return frozenset((await self._overview.read()).read_only) - {*await self._places.names()}
 
     async def set_read_only(self, place: str, on: bool) -> None:
-        await (self._own if await self._places.is_here(place) else self._held).set_read_only(place, on)
+        await (self._local if await self._places.is_local(place) else self._remote).set_read_only(place, on)
 
     async def guardrails(self) -> Guardrails:
-        overview, own = await self._overview.read(), await self._own.guardrails()
-        held = {*overview.environments} - {*await self._places.names()}
-        rules = (rule for rule in overview.guardrails.rules for rule in _within(rule, held))
-        return replace(own, rules=(*own.rules, *rules))
+        overview, local = await self._overview.read(), await self._local.guardrails()
+        remote = {*overview.environments} - {*await self._places.names()}
+        rules = (rule for rule in overview.guardrails.rules for rule in _within(rule, remote))
+        return replace(local, rules=(*local.rules, *rules))
 
     async def identity(self) -> Identity | None:
         return (await self._overview.read()).identity
 
     async def status(self, place: str) -> EnvironmentStatus:
-        if await self._places.is_here(place):
-            return await self._own.status(place)
-        return await self._held.guard_status(place)
+        if await self._places.is_local(place):
+            return await self._local.status(place)
+        return await self._remote.guard_status(place)
 
 
 def _within(rule: Guardrail, environments: set[str]) -> list[Guardrail]:
@@ -180,28 +183,28 @@ def _within(rule: Guardrail, environments: set[str]) -> list[Guardrail]:
 class AllJournals:
     """Implements `JournalWriter`. What is done in a server's cluster is recorded there, by its proxy."""
 
-    def __init__(self, places: Places, own: JournalWriter, held: ServerEnvironments) -> None:
-        self._places, self._own, self._held = places, own, held
+    def __init__(self, places: Places, local: JournalWriter, remote: ServerEnvironments) -> None:
+        self._places, self._local, self._remote = places, local, remote
 
     async def find(self, query: JournalQuery) -> Sequence[JournalEntry]:
-        own = await self._own.find(query)
-        if query.environment and await self._places.is_here(query.environment):
-            return own
-        held = await self._held.journal(query)
+        local = await self._local.find(query)
+        if query.environment and await self._places.is_local(query.environment):
+            return local
+        remote = await self._remote.journal(query)
         # A move copies the entries.
-        copied = {(entry.started, entry.action) for entry in held}
+        copied = {(entry.started, entry.action) for entry in remote}
         entries = sorted(
-            (*held, *(entry for entry in own if (entry.started, entry.action) not in copied)),
+            (*remote, *(entry for entry in local if (entry.started, entry.action) not in copied)),
             key=lambda entry: -entry.started,
         )
         return entries[: query.most] if query.most >= 0 else entries
 
     async def begin(self, entry: NewEntry) -> int:
-        return await self._own.begin(entry) if await self._places.is_here(entry.environment) else _ON_SERVER
+        return await self._local.begin(entry) if await self._places.is_local(entry.environment) else _ON_SERVER
 
     async def end(self, entry_id: int, result: Result, text: str, error: str) -> None:
         if entry_id != _ON_SERVER:
-            await self._own.end(entry_id, result, text, error)
+            await self._local.end(entry_id, result, text, error)
 
     async def version(self) -> object:
-        return await self._own.version(), time.monotonic() // _JOURNAL_SECONDS
+        return await self._local.version(), time.monotonic() // _JOURNAL_SECONDS

@@ -1,17 +1,18 @@
-"""Where an environment is, and a proxy that sends each call of a part there."""
+"""Where an environment is, and the methods that send a call there."""
 
 from __future__ import annotations
 
-import inspect
-from collections.abc import AsyncGenerator, AsyncIterator
-from contextlib import aclosing, asynccontextmanager
-from functools import partial
-from typing import Any
+from collections.abc import AsyncGenerator, AsyncIterator, Callable, Coroutine
+from contextlib import AbstractAsyncContextManager, aclosing, asynccontextmanager
+from typing import Any, ParamSpec, TypeVar, cast
 
 from core.api.objects import CONTEXT
 from core.store.store import Store
 from core.support.errors import NotFound
 from core.support.spelling import did_you_mean
+
+P = ParamSpec("P")
+T = TypeVar("T")
 
 
 class Places:
@@ -23,7 +24,7 @@ class Places:
     async def names(self) -> list[str]:
         return [record.name for record in self._store.environments.list()]
 
-    async def is_here(self, name: str) -> bool:
+    async def is_local(self, name: str) -> bool:
         return name.startswith(CONTEXT) or self._store.environments.get(name) is not None
 
 
@@ -32,51 +33,55 @@ def _environment_of(subject: Any) -> str:
     return subject.partition("/")[0] if isinstance(subject, str) else str(subject.environment)
 
 
-class Routed:
-    """A part whose calls go to the home or the server by their first argument; those that the server's part lacks stay.
+class Router:
+    """Joins a local and a remote method of the same signature into one that chooses by its first argument."""
 
-    A subclass defines the calls that need both.
-    """
+    def __init__(self, places: Places) -> None:
+        self._places = places
 
-    def __init__(self, places: Places, own: Any, held: Any) -> None:
-        self._places, self._own, self._held = places, own, held
+    async def is_local(self, subject: object) -> bool:
+        return await self._places.is_local(_environment_of(subject))
 
-    async def _is_here(self, subject: Any) -> bool:
-        return await self._places.is_here(_environment_of(subject))
+    def call(
+        self, local: Callable[P, Coroutine[Any, Any, T]], remote: Callable[P, Coroutine[Any, Any, T]]
+    ) -> Callable[P, Coroutine[Any, Any, T]]:
+        async def routed(*arguments: P.args, **options: P.kwargs) -> T:
+            async with self._chosen(local, remote, arguments[0]) as method:
+                return await method(*arguments, **options)
 
-    def __getattr__(self, name: str) -> Any:
-        own = getattr(self._own, name)
-        if not hasattr(self._held, name):
-            return own
-        held = getattr(self._held, name)
-        if inspect.iscoroutinefunction(held):
-            return partial(self._call, own, held)
-        return partial(self._enter if hasattr(held, "__wrapped__") else self._stream, own, held)
+        return routed
 
-    async def _call(self, own: Any, held: Any, subject: Any, *arguments: Any, **options: Any) -> Any:
-        async with self._chosen(own, held, subject) as method:
-            return await method(subject, *arguments, **options)
+    def stream(
+        self, local: Callable[P, AsyncIterator[T]], remote: Callable[P, AsyncIterator[T]]
+    ) -> Callable[P, AsyncGenerator[T]]:
+        async def routed(*arguments: P.args, **options: P.kwargs) -> AsyncGenerator[T]:
+            async with (
+                self._chosen(local, remote, arguments[0]) as method,
+                # Both are generators; the protocols promise only iterators.
+                aclosing(cast("AsyncGenerator[T]", method(*arguments, **options))) as stream,
+            ):
+                async for element in stream:
+                    yield element
 
-    async def _stream(self, own: Any, held: Any, subject: Any, *arguments: Any, **options: Any) -> AsyncGenerator[Any]:
-        async with (
-            self._chosen(own, held, subject) as method,
-            aclosing(method(subject, *arguments, **options)) as stream,
-        ):
-            async for element in stream:
-                yield element
+        return routed
+
+    def context(
+        self, local: Callable[P, AbstractAsyncContextManager[T]], remote: Callable[P, AbstractAsyncContextManager[T]]
+    ) -> Callable[P, AbstractAsyncContextManager[T]]:
+        @asynccontextmanager
+        async def routed(*arguments: P.args, **options: P.kwargs) -> AsyncIterator[T]:
+            async with self._chosen(local, remote, arguments[0]) as method, method(*arguments, **options) as resource:
+                yield resource
+
+        return routed
 
     @asynccontextmanager
-    async def _enter(self, own: Any, held: Any, subject: Any, *arguments: Any, **options: Any) -> AsyncIterator[Any]:
-        async with self._chosen(own, held, subject) as method, method(subject, *arguments, **options) as resource:
-            yield resource
-
-    @asynccontextmanager
-    async def _chosen(self, own: Any, held: Any, subject: Any) -> AsyncIterator[Any]:
-        if await self._is_here(subject):
-            yield own
+    async def _chosen(self, local: T, remote: T, subject: object) -> AsyncIterator[T]:
+        if await self.is_local(subject):
+            yield local
             return
         try:
-            yield held
+            yield remote
         except NotFound as missing:
             if missing.what == f"there is no environment {(name := _environment_of(subject))}":
                 missing.fix = did_you_mean(name, await self._places.names(), missing.fix)
