@@ -1,4 +1,4 @@
-"""`python -m core` is the command line; the console starts background runs with it."""
+"""`python -m core` is the command line."""
 
 from gondolier import put_own_modules_first
 

@@ -10,8 +10,6 @@ from collections.abc import Iterator
 from contextlib import AbstractAsyncContextManager, contextmanager
 from typing import TYPE_CHECKING
 
-from core.support.user import CALLER_VARIABLE
-
 if TYPE_CHECKING:
     from core.api.backend import BackendApi, ConsoleApi
     from core.api.home.index import IndexApi
@@ -22,8 +20,8 @@ if TYPE_CHECKING:
 
 
 def open_for_command(prompts: Prompts | None, *, local: bool = False) -> AbstractAsyncContextManager[BackendApi]:
-    """The backend for one command, if `local` without a server; a background run acts for the caller who started it."""
-    return _backend_class(local=local).open(os.environ.get(CALLER_VARIABLE), prompts)
+    """The backend for one command, if `local` without a server."""
+    return _backend_class(local=local).open(prompts=prompts)
 
 
 def open_logins() -> LoginApi:
@@ -55,7 +53,7 @@ def open_index() -> Iterator[IndexApi]:
     from core.index import Index
     from core.store.store import Store
 
-    with Store(caller=os.environ.get(CALLER_VARIABLE)) as store:
+    with Store() as store:
         if _is_logged_in():
             from core.remote.index import TeamIndex
 

@@ -18,9 +18,6 @@ accept_loss_option = click.option(
     help="Accept the loss with this name, as the plan lists it.",
 )
 
-# For the console: its runs have no terminal, and must not lose more than its user has accepted.
-need_consent_option = click.option("--need-consent", is_flag=True, hidden=True)
-
 
 async def ask_losses(losses: Sequence[Loss]) -> list[str]:
     """Show the losses and ask for their names; returns those that were typed before the first wrong answer."""

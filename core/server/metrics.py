@@ -8,9 +8,9 @@ from dataclasses import dataclass
 from prometheus_client import CollectorRegistry, ProcessCollector, generate_latest
 from prometheus_client.core import GaugeMetricFamily
 
+from core.backend.runs import orders
 from core.server.access.callers import SERVER, Caller
 from core.server.service import Service
-from core.server.state import orders
 from core.store.environments import EnvironmentRecord
 
 _Samples = list[tuple[list[str], float]]

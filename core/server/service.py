@@ -12,11 +12,11 @@ from typing import TypeVar
 from core.api.team.errors import Failure
 from core.backend import Backend
 from core.backend.journal import Journal
+from core.backend.runs.orders import Work
 from core.backend.worker import Worker
 from core.server.access.callers import SERVER, Caller, caller_of
 from core.server.access.confinement import Confinement
 from core.server.settings import ServerSettings, SettingsFile
-from core.server.state.orders import Work
 from core.server.state.state import State
 from core.store.drafts import Draft
 from core.store.environments import EnvironmentRecord

@@ -7,10 +7,10 @@ import shutil
 import time
 from datetime import datetime, timedelta
 
+from core.backend.runs import orders
+from core.backend.runs.orders import Order, Work
 from core.server.access.callers import SERVER
 from core.server.service import Service
-from core.server.state import orders
-from core.server.state.orders import Order, Work
 from core.server.tasks.admission import enqueue_own
 from core.server.tasks.reports import OUTPUT, task_directory
 from core.store.keys import read_private, write_private

@@ -5,9 +5,6 @@ from __future__ import annotations
 import getpass
 import os
 
-CALLER_VARIABLE = "GONDOLIER_CALLER"
-"""Hands the caller's name to the process of a background run."""
-
 
 def current_user() -> str:
     """The name of the user who runs this process, or the uid if the user has no name."""

@@ -40,7 +40,7 @@ def test_the_command_itself(elsewhere: Path) -> None:
 async def test_a_run_in_a_process_of_its_own(tmp_path: Path) -> None:
     with Store(tmp_path / "home") as store:
         store.environments.create("lab")
-        with pytest.raises(Refusal, match="refused: lab: the environment has no document"):
+        with pytest.raises(Refusal, match=r"^lab: the environment has no document"):
             await Backend(store).runs.destroy("lab")
 
 

@@ -4,15 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import builtins
-import os
-import subprocess
 import threading
 from collections.abc import AsyncIterator, Sequence
 from dataclasses import replace
 
+import msgspec
+
 from core.actions.declared import UPKEEP
 from core.api.home.runs import Preview, RunRecord
 from core.api.status import DeploymentStatus, ReportLine
+from core.api.team.errors import error_of
 from core.backend.documents.drafts import Documents
 from core.backend.records import Records
 from core.backend.runs.actions import action_context
@@ -23,9 +24,11 @@ from core.backend.runs.consent import (
     refuse_guarded_removals,
     refuse_removal,
 )
+from core.backend.runs.orders import DEPLOY, DESTROY, Order, Work
 from core.backend.runs.preview import preview_of
 from core.backend.runs.recorded import recorded_run, report_line
 from core.backend.runs.removal import abandon, removal_lines
+from core.backend.runs.runner import Ending, start_process
 from core.engine.events import Event
 from core.engine.lock import require_no_active_run
 from core.engine.run_socket import follow, request_cancel, request_pause
@@ -36,9 +39,8 @@ from core.environment.upkeep import Upkeep
 from core.model.environment import Environment
 from core.store.documents import parse_stored
 from core.store.home import private_directory
-from core.support.errors import Refusal
-from core.support.startup import module_command
-from core.support.user import CALLER_VARIABLE
+from core.store.store import Store
+from core.support.errors import Refusal, Trouble
 
 _PAUSE = 0.1
 """Seconds between two checks whether a started run is recorded."""
@@ -74,12 +76,12 @@ class Runs:
     async def deploy(self, environment: str, accepted: Sequence[str] = ()) -> None:
         self._records.record(environment)
         self._records.require_writable(environment)
-        await self._spawn(environment, "deploy", environment, *_consent_options(accepted))
+        await self._start(environment, Order(work=Work(action=DEPLOY), accepted=tuple(accepted)))
 
     async def act(self, environment: str, component: str, action: str, accepted: Sequence[str] = ()) -> None:
         self._records.require_writable(environment)
         self._records.check_action(environment, component, action)
-        await self._spawn(environment, "action", f"{environment}/{component}", action, *_consent_options(accepted))
+        await self._start(environment, Order(work=Work(action=action, target=component), accepted=tuple(accepted)))
 
     async def cancel(self, environment: str) -> None:
         if not await request_cancel(self._store.home, environment):
@@ -93,34 +95,16 @@ class Runs:
         if not await request_pause(self._store.home, environment, pause=False):
             raise _no_run(environment)
 
-    async def _spawn(self, environment: str, *arguments: str) -> None:
-        """Start a command in the background; returns when its run is recorded.
-
-        Raises:
-            Refusal: it ended before, with its last message.
-        """
+    async def _start(self, environment: str, order: Order) -> None:
+        """Start an order in the background; returns when its run is recorded, or raises the error that prevents it."""
         # Before the log is emptied, which is that of the active run.
         require_no_active_run(self._store, environment)
-        log = self._store.home / "logs" / f"run-{environment}.log"
-        private_directory(log.parent)
         previous = self._store.deployments.latest(environment)
-        with log.open("wb") as output:
-            # Not asyncio's: since Python 3.12 it kills a child that outlives the event loop
-            # (asyncio/base_subprocess.py, `BaseSubprocessTransport.__del__`).
-            process = subprocess.Popen(  # noqa: ASYNC220
-                module_command("core", *arguments),
-                stdin=subprocess.DEVNULL,
-                stdout=output,
-                stderr=output,
-                start_new_session=True,
-                env=os.environ | {"GONDOLIER_HOME": str(self._store.home), CALLER_VARIABLE: self._store.caller},
-            )
-        threading.Thread(target=process.wait, daemon=True).start()
-        # A process that ends before its deployment is recorded says why in its output.
+        process = _BackgroundProcess(self._store, environment, order)
         while self._store.deployments.latest(environment) == previous:
-            if process.returncode is not None:
-                reason = _last_message(log.read_text(encoding="utf-8", errors="replace"))
-                raise Refusal(reason or f"the run ended with {process.returncode}", where=environment)
+            if process.has_ended:
+                process.raise_unless_succeeded()
+                return
             await asyncio.sleep(_PAUSE)
 
     async def list(self, environment: str) -> builtins.list[DeploymentStatus]:
@@ -157,7 +141,7 @@ class Runs:
 
     async def destroy(self, environment: str) -> None:
         self._records.record(environment)
-        await self._spawn(environment, "destroy", environment, "--yes")
+        await self._start(environment, Order(work=Work(action=DESTROY)))
 
     async def removal(self, environment: str, action: str = "destroy") -> Sequence[str]:
         # Refuse now, before the user is asked to type any names.
@@ -169,15 +153,31 @@ class Runs:
         return abandon(self._records, environment)
 
 
-def _consent_options(accepted: Sequence[str]) -> list[str]:
-    return ["--need-consent", *(f"--accept-loss={name}" for name in accepted)]
+class _BackgroundProcess:
+    """A process of `core.background`; a daemon thread waits for its answer, so that this program can end before it."""
 
+    def __init__(self, store: Store, environment: str, order: Order) -> None:
+        self._environment, self._answer = environment, b""
+        self._log = private_directory(store.home / "logs") / f"run-{environment}.log"
+        with self._log.open("wb") as log:
+            self._process = start_process(store.home, log, "core.background", environment, store.caller, piped=True)
+        self._waiting = threading.Thread(target=self._exchange, args=(order,), daemon=True)
+        self._waiting.start()
 
-def _last_message(output: str) -> str:
-    """The refusal that a command ended with, which may have several lines, or else its last line."""
-    lines = output.strip().splitlines()
-    start = next((number for number, line in enumerate(lines) if line.startswith("refused: ")), -1)
-    return " ".join(line.strip() for line in lines[start:])
+    def _exchange(self, order: Order) -> None:
+        self._answer, _ = self._process.communicate(msgspec.json.encode(order))
+
+    @property
+    def has_ended(self) -> bool:
+        return not self._waiting.is_alive()
+
+    def raise_unless_succeeded(self) -> None:
+        if not self._answer:
+            what = f"the run ended with {self._process.returncode}"
+            raise Trouble(what, where=self._environment, fix=f"details in {self._log}")
+        ending = msgspec.json.decode(self._answer, type=Ending)
+        if ending.state != "succeeded":
+            raise error_of(ending.failure) if ending.failure else Trouble(ending.message, where=self._environment)
 
 
 def _no_run(environment: str) -> Refusal:

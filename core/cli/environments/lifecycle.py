@@ -22,7 +22,7 @@ from core.cli.arguments import (
     environment_argument,
     target_argument,
 )
-from core.cli.consent import accept_loss_option, need_consent_option
+from core.cli.consent import accept_loss_option
 from core.cli.environments.document_files import FILE, NamedDocument, read_document_file
 from core.cli.environments.drafts import print_draft_notes
 from core.cli.environments.plan_lines import noted_plan, print_plan
@@ -105,7 +105,6 @@ def plan(
     metavar="ID|FILE",
     help="On a server: deploy this plan, or that of this document, unless it is stale.",
 )
-@need_consent_option
 @json_option
 def deploy(
     environment: str,
@@ -115,11 +114,10 @@ def deploy(
     take_over: tuple[str, ...],
     accepted: tuple[str, ...],
     planned: str | None,
-    need_consent: bool,
     as_json: bool,
 ) -> None:
     """Deploy ENVIRONMENT as its document says; exits with 0 only when every condition holds."""
-    nodes, consent = _chosen_nodes(only, further), Consent(frozenset(accepted), need_consent)
+    nodes, consent = _chosen_nodes(only, further), Consent(frozenset(accepted))
 
     if planned is not None and (nodes or take_over):
         raise click.UsageError("a plan is deployed as it is: give --only and --take-over to `gondolier plan`")
@@ -144,11 +142,8 @@ def _chosen_plan(word: str) -> int | NamedDocument:
 @click.argument("name", metavar="ACTION", type=Choice(COMPONENT_ACTIONS))
 @click.option("--plan", "only_plan", is_flag=True, help="Show the steps and the losses; change nothing.")
 @accept_loss_option
-@need_consent_option
 @json_option
-def action(
-    target: str, name: str, *, only_plan: bool, accepted: tuple[str, ...], need_consent: bool, as_json: bool
-) -> None:
+def action(target: str, name: str, *, only_plan: bool, accepted: tuple[str, ...], as_json: bool) -> None:
     """Run ACTION on a component, for example `action lab/alpha scale-workers-up`.
 
     PART is an application of a Docker host, or a pool or machine of a cluster: `action lab/alpha/kube-3 remove-node`.
@@ -159,7 +154,7 @@ def action(
             environment, run(lambda backend: backend.plans.action(environment, component, name)), as_json=as_json
         )
         return
-    consent, lines = Consent(frozenset(accepted), need_consent), printer(as_json=as_json)
+    consent, lines = Consent(frozenset(accepted)), printer(as_json=as_json)
     run_foreground(lambda backend, out: backend.foreground.act(environment, component, name, out, consent), lines)
 
 

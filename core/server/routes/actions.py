@@ -13,6 +13,7 @@ from core.actions import ACTIONS, Action
 from core.api.team.errors import InvalidRequest
 from core.api.team.tasks import Task
 from core.backend.records import Records
+from core.backend.runs.orders import Order, Work
 from core.model.environment import Environment
 from core.model.schema.machine_names import machines
 from core.server.access.callers import Caller
@@ -20,7 +21,6 @@ from core.server.routes.bodies import Acceptance, Count, Word
 from core.server.routes.plans import ComponentAction
 from core.server.routes.visits import Member, Queue, Viewer
 from core.server.service import Service
-from core.server.state.orders import Order, Work
 from core.support.errors import Refusal, Trouble
 from core.support.periods import parse_period
 

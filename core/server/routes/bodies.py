@@ -8,9 +8,9 @@ from typing import Annotated, Any
 
 from pydantic import BaseModel, ConfigDict, Field, PlainValidator, WithJsonSchema
 
+from core.backend.runs.orders import Order, Work
 from core.model.attachments.paths import Attachment
 from core.model.base import Boolean, Integer
-from core.server.state.orders import Order, Work
 from core.server.tasks.documents import Upload
 
 

@@ -13,6 +13,8 @@ from pydantic import Field
 from starlette.background import BackgroundTask
 
 from core.api.team.tasks import Message, Task
+from core.backend.runs import orders
+from core.backend.runs.orders import Order, Work
 from core.backend.runs.removal import hand_over
 from core.cluster.etcd.snapshots import cluster_of
 from core.engine.lock import acquire
@@ -23,8 +25,6 @@ from core.server.routes.bodies import Acceptance, Body, Passphrase, Secrets, Wor
 from core.server.routes.tasks import find_task
 from core.server.routes.visits import Anybody, EnvironmentVisit, Member, NamedVisit, Number, Queue, Stranger
 from core.server.service import Service
-from core.server.state import orders
-from core.server.state.orders import Order, Work
 from core.server.state.tasks import TaskRecord
 from core.server.tasks import plans
 from core.server.tasks.admission import require_permission

@@ -9,11 +9,11 @@ from pydantic import Field
 
 from core.api.home.trash import TrashListing
 from core.api.team.tasks import Message, Task
+from core.backend.runs import orders
+from core.backend.runs.orders import Order, Work
 from core.model.base import Integer
 from core.server.routes.bodies import Acceptance, Body, Word
 from core.server.routes.visits import Anybody, Member, Queue, Visit
-from core.server.state import orders
-from core.server.state.orders import Order, Work
 from core.support.errors import NotFound
 from core.support.spelling import did_you_mean
 

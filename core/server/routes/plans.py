@@ -12,6 +12,7 @@ from core.actions import COMPONENT_ACTIONS
 from core.api.access import COUNT_ACTIONS
 from core.api.home.runs import Preview
 from core.api.team.tasks import StoredPlan, Task
+from core.backend.runs.orders import DEPLOY, Work
 from core.engine.step import Loss
 from core.model.base import Integer
 from core.server.routes.bodies import Acceptance, Body, Count, Document, Word, Words
@@ -27,7 +28,6 @@ from core.server.routes.visits import (
     Viewer,
 )
 from core.server.service import Service
-from core.server.state.orders import DEPLOY, Work
 from core.server.state.plans import PlanRecord
 from core.server.tasks import plans
 from core.server.tasks.documents import Received, Upload, check_upload, store_sent_secrets

@@ -13,11 +13,11 @@ from fastapi.requests import HTTPConnection
 
 from core.api.team.tasks import Task
 from core.backend import Backend
+from core.backend.runs.orders import Order
 from core.model.schema.declaration import EnvironmentName
 from core.server.access.callers import Caller
 from core.server.parts import Parts
 from core.server.service import Service
-from core.server.state.orders import Order
 from core.server.tasks import admission
 from core.store.environments import EnvironmentRecord
 

@@ -10,7 +10,7 @@ import msgspec
 
 from core.api.home.runs import PlanStep
 from core.api.team.tasks import StoredPlan
-from core.server.state.orders import Work
+from core.backend.runs.orders import Work
 from core.store.database import Database
 
 KEPT, KEPT_SECONDS = 200, 30 * 86400

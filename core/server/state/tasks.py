@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 import msgspec
 
 from core.api.team.tasks import Task
-from core.server.state.orders import Order
+from core.backend.runs.orders import Order
 from core.store.database import Database
 from core.support.processes import Process
 

@@ -13,14 +13,14 @@ from core.api.access import COUNT_ACTIONS
 from core.api.home.plans import Plan
 from core.api.team.errors import InvalidRequest, TooMany
 from core.api.team.tasks import ACTIVE, Task
+from core.backend.runs import orders
 from core.backend.runs.consent import refuse_removal
+from core.backend.runs.orders import Order, Work
 from core.engine.consent import Consent, NotAccepted, accepting_options, loss_lines
 from core.engine.step import Loss
 from core.server import limits
 from core.server.access.callers import SERVER, Caller
 from core.server.service import Service
-from core.server.state import orders
-from core.server.state.orders import Order, Work
 from core.server.state.plans import PlanRecord
 from core.server.state.tasks import TaskRecord
 from core.server.tasks import plans

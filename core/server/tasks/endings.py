@@ -13,11 +13,11 @@ from msgspec.structs import replace as changed
 from core.api.access import COUNT_ACTIONS
 from core.api.team.errors import Failure
 from core.api.team.tasks import ACTIVE, Task, TaskState
+from core.backend.runs import orders
+from core.backend.runs.orders import Order, Work
 from core.engine.lock import mark_interrupted
 from core.environment.runs import SCALINGS
 from core.server.service import Service
-from core.server.state import orders
-from core.server.state.orders import Order, Work
 from core.server.state.tasks import TaskRecord
 from core.server.tasks.reports import ReportWriter, task_directory
 from core.store.deployments import Deployment

@@ -6,6 +6,8 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from core.api.access import COUNT_ACTIONS
 from core.api.home.backups import RestorePoint
 from core.api.home.foreground import Outcome
@@ -14,12 +16,12 @@ from core.api.home.prompts import known_passphrase
 from core.backend import Backend
 from core.backend.guards import READ_ONLY
 from core.backend.maintenance.moves import export_for_move, import_moved
-from core.engine.consent import Consent
+from core.backend.runs import orders
+from core.backend.runs.orders import Order, Work
+from core.backend.runs.runner import perform
 from core.engine.lock import hold_lock
 from core.server.service import Service
 from core.server.settings import read_own_secret
-from core.server.state import orders
-from core.server.state.orders import Work
 from core.server.state.tasks import TaskRecord
 from core.server.tasks import plans
 from core.server.tasks.counts import scaling_to
@@ -34,19 +36,15 @@ PASSPHRASE = "passphrase"
 class Execution:
     """One attempt at a task, in its own process; it raises what the backend raises."""
 
-    def __init__(self, service: Service, record: TaskRecord, printer: ReportWriter) -> None:
-        self._service, self._printer = service, printer
+    def __init__(self, service: Service, backend: Backend, record: TaskRecord, printer: ReportWriter) -> None:
+        self._service, self._backend, self._printer = service, backend, printer
         self._task, self._order, self._work = record.task, record.order, record.order.work
         self._name = record.task.environment
-        self._consent = Consent(frozenset(record.order.accepted), not record.order.any_loss)
-        self.backend = service.backend(record.task.owner, self._work)
 
     async def run(self) -> Outcome:
         if self._order.plan is not None:
             await self._check_plan(self._order.plan)
         handlers: dict[str, Callable[[], Awaitable[Outcome]]] = {
-            orders.DEPLOY: self._deploy,
-            orders.DESTROY: partial(self.backend.foreground.destroy, self._name, self._printer),
             orders.MAINTAIN: self._maintain,
             orders.CHECK_DRIFT: self._check_drift,
             orders.ROTATE: self._rotate,
@@ -58,35 +56,30 @@ class Execution:
             orders.HAND_OVER: self._hand_over,
             **dict.fromkeys(COUNT_ACTIONS, self._set_count),
         }
-        return await handlers.get(self._work.action, partial(self._act, self._work.action))()
+        return await handlers.get(self._work.action, partial(self._perform, self._order))()
 
     async def _check_plan(self, number: int) -> None:
-        service, record = self._service, self.backend.records.record(self._name)
+        service, record = self._service, self._backend.records.record(self._name)
         stored = plans.find_plan(service, record, number)
         if reason := plans.staleness(service, record, stored):
             raise plans.stale(stored.plan, reason)
         if self._work.action in (orders.RESTORE, orders.RECOVER):
             return
         if reason := plans.further_changes(
-            stored.plan, await plans.probe(service, self.backend, self._name, self._work)
+            stored.plan, await plans.probe(service, self._backend, self._name, self._work)
         ):
             # Or the same request would be given this plan again.
             service.state.plans.use(number, self._task.id)
             raise plans.stale(stored.plan, reason)
 
-    async def _deploy(self) -> Outcome:
-        work = self._work
-        return await self.backend.foreground.deploy(self._name, self._printer, work.take_over, self._consent, work.only)
-
-    async def _act(self, action: str, times: int = 1) -> Outcome:
-        act = self.backend.foreground.act
-        return await act(self._name, self._work.target, action, self._printer, self._consent, times=times)
+    async def _perform(self, order: Order, times: int = 1) -> Outcome:
+        return await perform(self._backend.foreground, self._name, order, self._printer, times)
 
     async def _set_count(self) -> Outcome:
-        work, deployed = self._work, self.backend.records.deployed(self._name)
+        work, deployed = self._work, self._backend.records.deployed(self._name)
         action, times = scaling_to(deployed, work.action, work.target, work.count)
         if times:
-            return await self._act(action, times)
+            return await self._perform(replace(self._order, work=replace(work, action=action)), times)
         text = f"no change: the count of {work.action.removeprefix('set-')} of {work.target} is {work.count}"
         return Outcome("succeeded", text, deployed.provider.SIMULATED)
 
@@ -97,11 +90,11 @@ class Execution:
         if backup is not None:
             passphrase = read_own_secret(backup.passphrase_file)
             destination = Destination(expand_path(backup.directory), passphrase, backup.volumes)
-        return await self.backend.maintenance.maintain(self._name, self._printer, retention, destination)
+        return await self._backend.maintenance.maintain(self._name, self._printer, retention, destination)
 
     async def _check_drift(self) -> Outcome:
         """A plan of the deployed document, whatever drafts there are."""
-        with self.backend.records.journal.entry(
+        with self._backend.records.journal.entry(
             orders.CHECK_DRIFT, environment=self._name, subject=self._name
         ) as entry:
             plan = (await plans.make_plan(self._service, self._task.owner, self._name, Work(action=orders.DEPLOY))).plan
@@ -115,29 +108,29 @@ class Execution:
         return Outcome("failed" if plan.steps else "succeeded", entry.text, plan.simulated)
 
     async def _rotate(self) -> Outcome:
-        return await self.backend.maintenance.rotate(self._name, self._work.target, self._work.keys, self._printer)
+        return await self._backend.maintenance.rotate(self._name, self._work.target, self._work.keys, self._printer)
 
     async def _restore(self) -> Outcome:
-        point = await restore_point(self._service, self.backend, self._name, self._work, await self._passphrase())
-        return await self.backend.restores.restore(
+        point = await restore_point(self._service, self._backend, self._name, self._work, await self._passphrase())
+        return await self._backend.restores.restore(
             point, self._printer, self._order.accepted, roll_back=self._work.roll_back
         )
 
     async def _recover(self) -> Outcome:
-        return await self.backend.restores.recover(self._name, self._work.target, self._printer, self._order.accepted)
+        return await self._backend.restores.recover(self._name, self._work.target, self._printer, self._order.accepted)
 
     async def _export(self) -> Outcome:
-        await self.backend.transfer.export(self._name, self._output(), self._passphrase)
+        await self._backend.transfer.export(self._name, self._output(), self._passphrase)
         return self._written()
 
     async def _backup(self) -> Outcome:
-        target, backup = f"{self._name}/{self._work.target}".rstrip("/"), self.backend.transfer.backup
+        target, backup = f"{self._name}/{self._work.target}".rstrip("/"), self._backend.transfer.backup
         await backup(target, self._output(), self._passphrase, self._printer.report, with_volumes=self._work.volumes)
         return self._written()
 
     async def _import(self) -> Outcome:
         file, check = self._service.home / self._work.file, self._service.confinement(self._name).admit
-        records, report, passphrase = self.backend.records, self._printer.report, await self._passphrase()
+        records, report, passphrase = self._backend.records, self._printer.report, await self._passphrase()
         message = await import_moved(records, file, passphrase, report, author=self._order.author, check=check)
         file.unlink()
         return Outcome("succeeded", message)
@@ -145,10 +138,10 @@ class Execution:
     async def _hand_over(self) -> Outcome:
         """From the export on, nothing may change here that the new home would not know of."""
         store = self._service.store
-        async with hold_lock(self.backend.store, self._name):
-            export_for_move(self.backend.records, self._name, self._output(), await self._passphrase())
+        async with hold_lock(self._backend.store, self._name):
+            export_for_move(self._backend.records, self._name, self._output(), await self._passphrase())
             if not store.values.get(self._name, "", READ_ONLY):
-                await self.backend.guards.set_read_only(self._name, True)
+                await self._backend.guards.set_read_only(self._name, True)
         return self._written()
 
     async def _passphrase(self) -> str:

@@ -12,10 +12,10 @@ from core.api.home.runs import PlanStep
 from core.api.team.errors import NotAllowed
 from core.api.team.tasks import StoredPlan
 from core.backend import Backend
+from core.backend.runs.orders import DEPLOY, Work
 from core.engine.consent import unique_losses
 from core.server.access.callers import Caller, matches
 from core.server.service import Service
-from core.server.state.orders import DEPLOY, Work
 from core.server.state.plans import Basis, PlanRecord
 from core.server.tasks.counts import scaling_to
 from core.server.tasks.documents import names_in, source_of

@@ -6,16 +6,13 @@ import asyncio
 import signal
 import sys
 import time
-import traceback
 from contextlib import closing
 from dataclasses import replace
-from typing import cast
 
 from core.api.home.foreground import Outcome
-from core.api.team.errors import LoginRequired, failure_of
-from core.api.team.tasks import TaskState
-from core.engine.plan import describe_error
-from core.model.problem import DocumentError
+from core.api.team.errors import LoginRequired
+from core.backend import Backend
+from core.backend.runs.runner import Runner
 from core.server.access.callers import Caller, identity_of
 from core.server.service import Service
 from core.server.state.tasks import TaskRecord
@@ -24,10 +21,9 @@ from core.server.tasks.endings import finish, run_of
 from core.server.tasks.execution import Execution
 from core.server.tasks.reports import LOG, ReportWriter, task_directory
 from core.store.surroundings import default_surroundings
-from core.support.errors import NotFound, Refusal, Trouble
+from core.support.errors import NotFound
 from core.support.gc_tuning import tune_garbage_collection
 from core.support.processes import this_process
-from core.support.redact import redact
 
 
 class TaskProcess:
@@ -35,15 +31,14 @@ class TaskProcess:
 
     def __init__(self, service: Service, number: int) -> None:
         self._service, self._number = service, number
-        self._signals = asyncio.Queue[None]()
         self._run: int | None = None
 
     async def run(self) -> None:
-        asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, self._signals.put_nowait, None)
+        runner = Runner(task_directory(self._service, self._number) / LOG, signal.SIGTERM)
         record = self._service.state.tasks.change(self._number, self._claimed)
         if record.process == this_process():
             with default_surroundings(self._service.confinement(record.task.environment)):
-                await self._attempt(record)
+                await self._attempt(runner, record)
 
     def _claimed(self, record: TaskRecord) -> TaskRecord:
         """Only one process gets a task, also if a restarted server has started a second one."""
@@ -54,26 +49,17 @@ class TaskProcess:
         runs_before = latest.number if latest else 0
         return replace(record, task=task, process=this_process(), runs_before=runs_before, attempts=record.attempts + 1)
 
-    async def _attempt(self, record: TaskRecord) -> None:
-        service, number = self._service, self._number
-        try:
-            self._require_right(record)
-            outcome = await self._cancellable(record)
-        except asyncio.CancelledError:
-            finish(service, number, "cancelled", "cancelled")
-        except (Trouble, DocumentError) as error:
-            is_refused = isinstance(error, Refusal | NotFound | DocumentError) and not (self._run or record.task.run)
-            finish(service, number, "refused" if is_refused else "failed", str(error), failure=failure_of(error))
-        except Exception as error:
-            print(redact(traceback.format_exc()), file=sys.stderr)
-            finish(
-                service,
-                number,
-                "failed",
-                f"{describe_error(error)} – details in {task_directory(service, number) / LOG}",
-            )
-        else:
-            finish(service, number, cast("TaskState", outcome.state), outcome.message, simulated=outcome.simulated)
+    async def _attempt(self, runner: Runner, record: TaskRecord) -> None:
+        backend = self._service.backend(record.task.owner, record.order.work)
+        ending = await runner.run(self._execute(backend, record), backend.foreground.cancel)
+        # "refused" promises that nothing was changed.
+        state = "failed" if ending.state == "refused" and (self._run or record.task.run) else ending.state
+        finish(self._service, self._number, state, ending.message, simulated=ending.simulated, failure=ending.failure)
+
+    async def _execute(self, backend: Backend, record: TaskRecord) -> Outcome:
+        self._require_right(record)
+        printer = ReportWriter(task_directory(self._service, self._number), lambda: self._note_run(record))
+        return await Execution(self._service, backend, record, printer).run()
 
     def _require_right(self, record: TaskRecord) -> None:
         """A token may be revoked while its task waits, and the environment may give way to another of its name."""
@@ -85,23 +71,6 @@ class TaskProcess:
                 raise LoginRequired("its token was revoked while the task waited")
             caller = Caller(token.id, identity_of(token, self._service.settings))
             require_permission(caller, record.task.environment, record.order.work)
-
-    async def _cancellable(self, record: TaskRecord) -> Outcome:
-        printer = ReportWriter(task_directory(self._service, self._number), lambda: self._note_run(record))
-        execution = Execution(self._service, record, printer)
-        work = asyncio.ensure_future(execution.run())
-
-        async def cancel_on_signal() -> None:
-            while True:
-                await self._signals.get()
-                if not await execution.backend.foreground.cancel():
-                    work.cancel()
-
-        cancelling = asyncio.create_task(cancel_on_signal())
-        try:
-            return await work
-        finally:
-            cancelling.cancel()
 
     def _note_run(self, record: TaskRecord) -> None:
         """Store the number of the run before its first line is reported, and use up its plan."""

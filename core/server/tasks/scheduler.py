@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-import os
 import subprocess
 
+from core.backend.runs.runner import start_process
 from core.engine.lock import live_holder
 from core.server import limits
 from core.server.access.callers import SERVER
@@ -13,7 +13,6 @@ from core.server.state.tasks import TaskRecord
 from core.server.tasks.endings import finish, settle
 from core.server.tasks.reports import LOG, task_directory
 from core.store.home import private_directory
-from core.support.startup import module_command
 
 
 class Scheduler:
@@ -61,11 +60,4 @@ class Scheduler:
 
     def _start(self, number: int) -> None:
         with (private_directory(task_directory(self._service, number)) / LOG).open("ab") as log:
-            self._children[number] = subprocess.Popen(
-                module_command("core.server.tasks.process", str(number)),
-                stdin=subprocess.DEVNULL,
-                stdout=log,
-                stderr=log,
-                start_new_session=True,
-                env=os.environ | {"GONDOLIER_HOME": str(self._service.home)},
-            )
+            self._children[number] = start_process(self._service.home, log, "core.server.tasks.process", str(number))

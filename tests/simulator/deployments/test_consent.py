@@ -215,7 +215,7 @@ async def test_a_deployment_that_cannot_begin_still_ends_protection(lab: Lab, mo
 async def test_the_console_s_run_loses_only_what_was_accepted(lab: Lab) -> None:
     await apply(lab, document(CLUSTER))
     assert [loss.name for loss in await lab.backend.runs.losses("lab")] == ["box", "box/data", "spare"]
-    with untouched(lab), pytest.raises(Refusal, match="not accepted: spare: Docker host spare"):
+    with untouched(lab), pytest.raises(NotAccepted, match="not accepted:\n  spare: Docker host spare"):
         await lab.backend.runs.deploy("lab", ["box"])
 
 

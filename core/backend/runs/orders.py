@@ -1,4 +1,4 @@
-"""What a task is to do, as it is stored."""
+"""What a background run or a server's task is to do; a server stores it in this form."""
 
 from __future__ import annotations
 
