@@ -35,7 +35,7 @@ FRAME_RATE = ("TEXTUAL_FPS", "120")
 """Textual's frame rate: with the default of 60, a key may wait for the next frame as long as a page takes to paint."""
 
 _PRELOADED = ("tui.actions.perform", "tui.dialogs.text", "tui.main.commands", "core.api.live.filters")
-"""Modules for the first question, imported after the first view, so that the first key does not have to wait."""
+"""Modules for the first dialog, imported after the first view, so that the first key does not have to wait."""
 
 GC_THRESHOLDS = (2_000, 5, 100)
 """Garbage collection thresholds of the open console, chosen so that no collection delays a key noticeably.

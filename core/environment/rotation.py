@@ -24,7 +24,7 @@ async def renewal(context: EnvironmentContext) -> Run:
         return await deployment_graph(context)
 
     await preflight(context)
-    return Run(context.store, _order(context, "renew-certificates"), [stage])
+    return Run(context.store, _run_request(context, "renew-certificates"), [stage])
 
 
 async def refuse_rotation(context: EnvironmentContext) -> None:
@@ -36,8 +36,8 @@ async def refuse_rotation(context: EnvironmentContext) -> None:
         raise missing_machines(context.name, absent)
 
 
-def _order(context: EnvironmentContext, action: str) -> RunRequest:
-    """The order for the deployed text as it is, so that drafts stay up to date."""
+def _run_request(context: EnvironmentContext, action: str) -> RunRequest:
+    """A run request for the deployed document; its text is unchanged, so that drafts stay up to date."""
     record = context.record_at_opening or context.store.environments.require(context.name)
     return RunRequest(context.name, action, record.document or "", base=record.version)
 
@@ -73,4 +73,4 @@ def rotation(context: EnvironmentContext, kind: str, clusters: Sequence[str]) ->
         phase(finish, f"{kind}: the old ones are no longer accepted"),
         *([snapshots] if kind == "encryption-key" else []),
     ]
-    return Run(context.store, _order(context, f"rotate-{kind}"), stages)
+    return Run(context.store, _run_request(context, f"rotate-{kind}"), stages)

@@ -145,8 +145,8 @@ def scaling(context: EnvironmentContext, record: EnvironmentRecord, action: str)
             request_replacement(context.store, context.replacing)
             context.replacing = None
 
-    order = RunRequest(context.name, action, dump(context.declared), base=record.version, prepare=keep_request)
-    return Run(context.store, order, _stages(context))
+    run_request = RunRequest(context.name, action, dump(context.declared), base=record.version, prepare=keep_request)
+    return Run(context.store, run_request, _stages(context))
 
 
 def destruction(context: EnvironmentContext, document: str, check: Callable[[], None]) -> Run:

@@ -17,7 +17,7 @@ from core.model.schema.providers import Kubeconfig, Nspawn, OpenStack
 from core.model.schema.registry import Registry
 from core.model.schema.release import OCI, HelmRelease, secret_references
 from core.model.schema.secret import SecretReference
-from core.model.schema.ssh_login import Login
+from core.model.schema.ssh_login import SshLogin
 
 Kind = Literal["file", "env", "path", "host", "cloud", "context", "nspawn", "ssh_config", "agent"]
 """The content of a `file` or a variable (`env`) can be sent to another computer; a `path` has to be there."""
@@ -57,10 +57,10 @@ FIELDS: Mapping[tuple[type[BaseModel], str], tuple[Kind, Callable[[Any], object]
     (SecretReference, "env"): ("env", None),
     (Registry, "ca"): ("file", None),
     (Oidc, "ca"): ("file", None),
-    (Login, "address"): ("host", None),
-    (Login, "key_file"): ("file", None),
-    (Login, "ssh_config"): ("ssh_config", None),
-    (Login, "agent"): ("agent", None),
+    (SshLogin, "address"): ("host", None),
+    (SshLogin, "key_file"): ("file", None),
+    (SshLogin, "ssh_config"): ("ssh_config", None),
+    (SshLogin, "agent"): ("agent", None),
     (Nspawn, "kind"): ("nspawn", lambda provider: True),
     (Nspawn, "image"): ("path", None),
     (OpenStack, "cloud"): ("cloud", _cloud),

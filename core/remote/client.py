@@ -20,7 +20,7 @@ from core.kube.client.http_client import proxy_for
 from core.kube.client.lazy_imports import ensure_aiohttp
 from core.remote.login.renewal import is_due, renewed
 from core.remote.login.requests import API, connection_error, json_or_none, server_error
-from core.remote.login.stored import Login, read_login
+from core.remote.login.stored import ServerLogin, read_login
 from core.support.backoff import Backoff
 from core.support.errors import NotFound, Trouble, Unreachable
 
@@ -65,7 +65,7 @@ class Client:
         Unreachable: the server does not answer. Otherwise the error that the server has raised.
     """
 
-    def __init__(self, home: Path, login: Login) -> None:
+    def __init__(self, home: Path, login: ServerLogin) -> None:
         self.home, self.server = home, login.server
         self._login = login
         self._session: ClientSession | None = None

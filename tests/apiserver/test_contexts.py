@@ -102,7 +102,7 @@ async def test_the_console_of_an_editor_shows_no_error(proxy_requests: list[str]
         main = app.main
         await until(pilot, lambda: bool(main.pane.chosen) and main.shared.contexts.current is not None)
         assert [str(target) for target in main.pane.chosen or ()] == ["Pod payments/bill"]
-        await until(pilot, lambda: main.board.loaded)
+        await until(pilot, lambda: main.statuses.loaded)
         refused = {offer.action.id for offer in main.actions.offers if offer.refusal}
         assert "delete" not in refused
         from tui.widgets.notice_line import NoticeLine

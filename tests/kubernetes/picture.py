@@ -29,7 +29,7 @@ async def draw(environment: str, cluster: str, size: tuple[int, int]) -> str:
 def _has_nodes(app: GondolierApp, environment: str, cluster: str) -> list[bool]:
     return [
         bool(component.nodes)
-        for branch in app.main.board
+        for branch in app.main.statuses
         if branch.status.environment == environment
         for component in branch.status.components
         if component.name == cluster

@@ -21,8 +21,8 @@ import requests
 from core.api.access import PINNED_NAME
 from core.api.backend import BackendApi
 from core.opening import open_for_command
-from core.remote.login.stored import Login, write_login
 from core.remote.login.stored import Server as Address
+from core.remote.login.stored import ServerLogin, write_login
 from core.server.state.state import State
 from core.server.state.tokens import Rights
 from core.simulator.client import Client
@@ -175,7 +175,7 @@ class Server:
         """An empty home that is logged in with a new token."""
         home = Home(self.directory / name)
         address = Address(self.url, self.certificate.read_text(), PINNED_NAME)
-        write_login(home.path, Login(address, self.caller(name, role, *rights).secret))
+        write_login(home.path, ServerLogin(address, self.caller(name, role, *rights).secret))
         self.homes.append(home)
         return home
 

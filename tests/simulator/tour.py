@@ -145,14 +145,14 @@ async def destroyed(guide: Guide) -> None:
     await guide.press("delete")
     await guide.see("It is protected", "is protected")
     await asyncio.to_thread(end_protection)
-    board = guide.app.main.board
-    await guide.until(lambda: not any(entry.status.protected or entry.running for entry in board), "no protection")
+    statuses = guide.app.main.statuses
+    await guide.until(lambda: not any(entry.status.protected or entry.running for entry in statuses), "no protection")
     await guide.select("lab")
     await guide.press("delete")
     await guide.see("To destroy it, its name is typed", "Destroy lab?", "machines")
     await guide.type("lab")
     await guide.press("enter")
-    await guide.until(lambda: len(guide.app.main.board) == 0, "the end of the environment")
+    await guide.until(lambda: len(guide.app.main.statuses) == 0, "the end of the environment")
     await guide.see("Nothing is left", _FIRST_SCREEN)
     await guide.press("escape")
     await guide.press("J")

@@ -161,8 +161,8 @@ def _laid_out(app: App[object]) -> bool:
 
 async def settled(pilot: Pilot[None], app: GondolierApp, fake: FakeBackend) -> None:
     """Wait until the screen shows the status of every environment."""
-    board = app.main.board
-    await until(pilot, lambda: len(board) == len(fake.statuses) and all(branch.live for branch in board))
+    statuses = app.main.statuses
+    await until(pilot, lambda: len(statuses) == len(fake.statuses) and all(branch.live for branch in statuses))
     await until(pilot, lambda: not app.main.refreshing)
     await pilot.pause()
 

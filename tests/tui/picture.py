@@ -21,8 +21,8 @@ async def main_scene(pilot: Pilot[None], fake: FakeBackend) -> None:
     # The console reconnects after a second, which has to fail too.
     failure = fake.failures["changes"] = Unreachable("no answer in 5 s", where="keystone.example.org")
     fake.queue("shop-test").put_nowait(failure)
-    board = app_of(pilot).main.board
-    await until(pilot, lambda: board.has_ages and board.running == ["lab"])
+    statuses = app_of(pilot).main.statuses
+    await until(pilot, lambda: statuses.has_ages and statuses.running == ["lab"])
     await until(pilot, lambda: not app_of(pilot).main.refreshing)
     app_of(pilot).main.environments.select(("lab", "alpha"))
     await pilot.pause()

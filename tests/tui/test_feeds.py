@@ -1,4 +1,4 @@
-"""Updates of the board, and batches of streams."""
+"""Updates of the statuses, and batches of streams."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from core.api.status import EnvironmentStatus
 from core.support.errors import Trouble
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import NOON, landscape
-from tui.state.board import Board
 from tui.state.feeds import Feeds
 from tui.state.shared import SharedState
+from tui.state.statuses import EnvironmentStatuses
 from tui.widgets.batches import BATCH_LIMIT, batches
 
 
@@ -24,15 +24,15 @@ async def until(holds: Callable[[], bool]) -> None:
 
 
 async def test_a_failed_connection_is_reported_until_a_retry_succeeds() -> None:
-    fake, board, notices = landscape(), Board(), list[str]()
+    fake, statuses, notices = landscape(), EnvironmentStatuses(), list[str]()
     fake.failures["connect"] = Trouble("no database", where="/data", fix="make it readable")
     shared = SharedState(clock=lambda: NOON)
-    feeds = Feeds(fake.connect, shared, board, lambda: None, notices.append, withdraw=notices.remove)
+    feeds = Feeds(fake.connect, shared, statuses, lambda: None, notices.append, withdraw=notices.remove)
     task = asyncio.create_task(feeds.run())
     await until(lambda: notices == ["/data: no database – make it readable"])
     fake.failures.clear()
     feeds.retry()
-    await until(lambda: len(board) == 3)
+    await until(lambda: len(statuses) == 3)
     assert notices == []
     task.cancel()
 
@@ -40,7 +40,7 @@ async def test_a_failed_connection_is_reported_until_a_retry_succeeds() -> None:
 async def test_a_recurring_error_of_the_list_is_reported_once() -> None:
     fake, notices = landscape(), list[str]()
     fake.failures["environments"] = Trouble("locked")
-    feeds = Feeds(fake.connect, SharedState(), Board(), lambda: None, notices.append)
+    feeds = Feeds(fake.connect, SharedState(), EnvironmentStatuses(), lambda: None, notices.append)
     task = asyncio.create_task(feeds.run())
     await until(lambda: len(fake.called("environments")) == 1)
     feeds.retry()
@@ -55,7 +55,7 @@ async def test_each_listing_updates_the_screen_because_ages_grow() -> None:
     def changed() -> None:
         listings_at_update.append(len(fake.called("environments")))
 
-    feeds = Feeds(fake.connect, SharedState(), Board(), changed, lambda _: None)
+    feeds = Feeds(fake.connect, SharedState(), EnvironmentStatuses(), changed, lambda _: None)
     task = asyncio.create_task(feeds.run())
     await until(lambda: 1 in listings_at_update)
     feeds.retry()
@@ -65,7 +65,7 @@ async def test_each_listing_updates_the_screen_because_ages_grow() -> None:
 
 async def test_all_watches_end_with_the_feeds() -> None:
     fake = landscape()
-    feeds = Feeds(fake.connect, SharedState(), Board(), lambda: None, lambda _: None)
+    feeds = Feeds(fake.connect, SharedState(), EnvironmentStatuses(), lambda: None, lambda _: None)
     before = asyncio.all_tasks()
     task = asyncio.create_task(feeds.run())
     await until(lambda: len(fake.called("changes")) == 3)
@@ -85,14 +85,14 @@ async def test_a_watch_cancelled_elsewhere_is_retried() -> None:
             async for status in super().follow(environment):
                 yield status
 
-    board, fake = Board(), landscape()
+    statuses, fake = EnvironmentStatuses(), landscape()
     closing = Closing(statuses=fake.statuses)
-    feeds = Feeds(closing.connect, SharedState(clock=lambda: NOON), board, lambda: None, lambda _: None)
+    feeds = Feeds(closing.connect, SharedState(clock=lambda: NOON), statuses, lambda: None, lambda _: None)
     task = asyncio.create_task(feeds.run())
-    await until(lambda: len(board) == 3 and all(branch.stale_since is not None for branch in board))
+    await until(lambda: len(statuses) == 3 and all(branch.stale_since is not None for branch in statuses))
     feeds.retry()
     assert closing.called("refresh"), "running watches are refreshed as well"
-    await until(lambda: all(branch.live and branch.stale_since is None for branch in board))
+    await until(lambda: all(branch.live and branch.stale_since is None for branch in statuses))
     task.cancel()
 
 

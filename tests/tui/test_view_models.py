@@ -14,9 +14,9 @@ from tui.main.header import header_line
 from tui.main.pane.overview import overview_lines, start_lines
 from tui.objects.endpoints import endpoint_lines, endpoints_of
 from tui.runs.report import report_lines
-from tui.state.board import Board, Branch
 from tui.state.console_actions import KEYED_ACTIONS, Permissions, describe_subjects, find_offer, offers
 from tui.state.key_hints import key_hints, key_line
+from tui.state.statuses import Branch, EnvironmentStatuses
 from tui.state.tree import TreeLine, tree_lines
 from tui.widgets.glyphs import ASCII, UNICODE, glyphs_for
 from tui.widgets.health import age
@@ -110,11 +110,11 @@ def test_ages_use_their_largest_unit(seconds: float, content: str) -> None:
 
 
 def test_the_header_counts_environments_and_faults() -> None:
-    board = Board()
-    board.reload([lab(), shop("shop-prod", "deploy failure"), shop("shop-test", "new")])
-    board.receive(lab())
-    board.mark_stale("shop-test", "no answer", NOON)
-    content = plain(header_line(board, line_named("alpha"), 160, UNICODE))
+    statuses = EnvironmentStatuses()
+    statuses.reload([lab(), shop("shop-prod", "deploy failure"), shop("shop-test", "new")])
+    statuses.receive(lab())
+    statuses.mark_stale("shop-test", "no answer", NOON)
+    content = plain(header_line(statuses, line_named("alpha"), 160, UNICODE))
     assert "lab ▸ alpha" in content
     assert "3 environments  3 clusters" in content
     assert "▲ 2 degraded" in content
@@ -123,16 +123,18 @@ def test_the_header_counts_environments_and_faults() -> None:
 
 
 def test_the_header_fits_a_narrow_terminal() -> None:
-    board = Board()
-    board.reload([lab()])
-    assert width_of(header_line(board, line_named("web-6c9f7d4b5-x2kqp"), 80, UNICODE)) <= 80
+    statuses = EnvironmentStatuses()
+    statuses.reload([lab()])
+    assert width_of(header_line(statuses, line_named("web-6c9f7d4b5-x2kqp"), 80, UNICODE)) <= 80
 
 
 def test_only_simulated_environments_have_a_badge() -> None:
-    board = Board()
-    board.reload([shop("shop", "ready")])
-    assert "SIMULATED" not in plain(header_line(board, line_named("shop", Branch(shop("shop", "ready"))), 160, UNICODE))
-    assert "SIMULATED" in plain(header_line(board, line_named("lab"), 160, UNICODE))
+    statuses = EnvironmentStatuses()
+    statuses.reload([shop("shop", "ready")])
+    assert "SIMULATED" not in plain(
+        header_line(statuses, line_named("shop", Branch(shop("shop", "ready"))), 160, UNICODE)
+    )
+    assert "SIMULATED" in plain(header_line(statuses, line_named("lab"), 160, UNICODE))
 
 
 def test_offers_come_from_the_registry_with_their_refusals() -> None:

@@ -13,9 +13,9 @@ from core.api.status import EnvironmentStatus
 from tui.main.environment_tree import EnvironmentTree
 from tui.main.pane.pane import Pane
 from tui.main.pane_layout import PaneLayout
-from tui.state.board import Board
 from tui.state.pane_tabs import Tab
 from tui.state.shared import SharedState
+from tui.state.statuses import EnvironmentStatuses
 from tui.state.tree import TreeLine
 from tui.widgets.containers import UniformContainer
 from tui.widgets.messages import Notice
@@ -30,24 +30,24 @@ if TYPE_CHECKING:
 
 
 class BaseScreen(Screen[None], UniformContainer, inherit_bindings=False):
-    """Holds the board and the selection, and implements `tui.actions.main_view.MainView`."""
+    """Holds the statuses and the selection, and implements `tui.actions.main_view.MainView`."""
 
     def __init__(self, shared: SharedState) -> None:
         super().__init__()
         self.shared = shared
-        self.board = Board()
+        self.statuses = EnvironmentStatuses()
         self.panes = PaneLayout(self)
         self.watched = 0
         """The number of objects whose changes are reported."""
 
     # Implemented by the main screen
 
-    def board_changed(self) -> None:
+    def statuses_changed(self) -> None:
         """Schedule one repaint for all changes until then."""
         raise NotImplementedError
 
-    def refresh_board(self) -> None:
-        """Show the board as it is now."""
+    def refresh_statuses(self) -> None:
+        """Show the statuses as they are now."""
         raise NotImplementedError
 
     def offers_changed(self) -> None:
@@ -74,7 +74,7 @@ class BaseScreen(Screen[None], UniformContainer, inherit_bindings=False):
 
     def status_of(self, environment: str) -> EnvironmentStatus | None:
         context = self.shared.contexts.get(ClusterRef(environment, ""))
-        branch = context.branch if context is not None else self.board.get(environment)
+        branch = context.branch if context is not None else self.statuses.get(environment)
         return branch.status if branch is not None else None
 
     @property

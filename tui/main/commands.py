@@ -90,7 +90,7 @@ class Commands:
             sorted(names) or ["pods", "nodes", "deployments", "services", "events"],
             sorted({name for namespaces in self._namespaces.values() for name in namespaces}),
             [*map(name_of, shared.all_clusters), *shared.groups],
-            [branch.status.environment for branch in self._screen.board],
+            [branch.status.environment for branch in self._screen.statuses],
             list(self._screen.app.available_themes),
         )
         return completion(text, candidates)
@@ -248,7 +248,7 @@ class Commands:
             self._screen.environments.select(self._screen.shared.contexts.key_of(cluster))
 
     async def _env(self, command: Command) -> None:
-        names = [branch.status.environment for branch in self._screen.board]
+        names = [branch.status.environment for branch in self._screen.statuses]
         text = command.words[0] if command.words else await self._choose("environments", names)
         if not text:
             return
@@ -316,7 +316,7 @@ class Commands:
         from tui.runs.live_runs_screen import LiveRunsScreen
 
         screen = self._screen
-        environment = await screen.app.push_screen_wait(LiveRunsScreen(screen.shared, screen.board))
+        environment = await screen.app.push_screen_wait(LiveRunsScreen(screen.shared, screen.statuses))
         if environment is not None:
             screen.environments.select((environment,))
             await screen.show_tab("deployment")
@@ -324,7 +324,7 @@ class Commands:
     async def _pulse(self, command: Command) -> None:
         from tui.objects.pulse_screen import PulseScreen
 
-        self._screen.app.push_screen(PulseScreen(self._screen.shared, self._screen.board))
+        self._screen.app.push_screen(PulseScreen(self._screen.shared, self._screen.statuses))
 
     async def _journal(self, command: Command) -> None:
         await self._screen.run_action("journal")

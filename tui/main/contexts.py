@@ -77,7 +77,7 @@ class KubeContexts:
             return
         moved = shared.contexts.moved(statuses)
         if shared.contexts.reload(statuses) or first:
-            self._screen.refresh_board()
+            self._screen.refresh_statuses()
             if not first and was_empty and shared.contexts.current is not None:
                 self._screen.environments.select(shared.contexts.key_of(shared.contexts.current))
             if not first and self._screen.line is not None:
@@ -154,12 +154,12 @@ class KubeContexts:
             return
         for cluster in (command.clusters or ())[:1]:
             self._opened = not cluster.context
-            while not (cluster.context or screen.board.loaded):
+            while not (cluster.context or screen.statuses.loaded):
                 await asyncio.sleep(_LIST_SECONDS)
-            screen.refresh_board()
+            screen.refresh_statuses()
             screen.environments.select(screen.shared.contexts.key_of(cluster))
             # The pane follows now, not with the next message, which would replace the view that is opened below.
-            screen.refresh_board()
+            screen.refresh_statuses()
             self.select(cluster, now=True)
         # Before the tab is opened, so that it begins with the right namespaces.
         view = None if command.is_verb else self._prompt.navigation.view_of(command, command.clusters or ())
@@ -190,16 +190,16 @@ class KubeContexts:
 
     async def _connect(self, cluster: ClusterRef, pause: float) -> None:
         await asyncio.sleep(pause)
-        board = self._screen.shared.contexts
-        board.connecting(cluster)
-        self._screen.board_changed()
+        contexts = self._screen.shared.contexts
+        contexts.connecting(cluster)
+        self._screen.statuses_changed()
         try:
             details = await self._screen.shared.backend().contexts.details(cluster)
-            board.connected(cluster, details)
+            contexts.connected(cluster, details)
             self._prompt.navigation.connected(cluster, details)
         except asyncio.CancelledError:
-            board.failed(cluster, "the connection was cancelled")
+            contexts.failed(cluster, "the connection was cancelled")
             raise
         except Exception as error:
-            board.failed(cluster, describe_error(error))
-        self._screen.board_changed()
+            contexts.failed(cluster, describe_error(error))
+        self._screen.statuses_changed()

@@ -9,7 +9,7 @@ from tui.widgets.messages import Notice
 
 
 class EnvironmentChanges:
-    """Compares the board with its last state."""
+    """Compares the statuses with the previous ones."""
 
     def __init__(self, screen: BaseScreen) -> None:
         self._screen = screen
@@ -23,14 +23,14 @@ class EnvironmentChanges:
 
     def _announce_destroyed(self) -> None:
         """Announce each environment that was destroyed, because its report disappears with it."""
-        statuses = {branch.status.environment: branch.status.status for branch in self._screen.board}
+        statuses = {branch.status.environment: branch.status.status for branch in self._screen.statuses}
         for name in sorted(self._being_destroyed - statuses.keys()):
             self._screen.show_notice(Notice(f"{name} was destroyed; press J for the journal", "ready"))
         self._being_destroyed = {name for name, status in statuses.items() if status == "deleting"}
 
     def _update_clusters(self) -> None:
         """Read the list of running clusters when an environment was added, removed or deployed."""
-        deployed = frozenset((branch.status.environment, branch.status.deployed) for branch in self._screen.board)
+        deployed = frozenset((branch.status.environment, branch.status.deployed) for branch in self._screen.statuses)
         if deployed != self._deployed and self._screen.shared.api is not None:
             self._deployed = deployed
             start_worker(self._screen, self._read_clusters, "clusters")

@@ -29,9 +29,9 @@ class FirstUse:
         screen = self._screen
         # A kubeconfig that is missing for a moment, as while it is written again, is not a first use.
         self._had_contexts = self._had_contexts or bool(len(screen.shared.contexts))
-        if not (screen.board.loaded and screen.shared.contexts.loaded):
+        if not (screen.statuses.loaded and screen.shared.contexts.loaded):
             return
-        empty = not len(screen.board) and not len(screen.shared.contexts)
+        empty = not len(screen.statuses) and not len(screen.shared.contexts)
         if empty and not (self._offered or self._had_contexts) and screen.app.screen is screen:
             from tui.main.start_screen import StartScreen
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tui.state.board import Board
+from tui.state.statuses import EnvironmentStatuses
 from tui.state.tree import TreeLine
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.health import component_state, environment_state
@@ -12,7 +12,7 @@ _PROBLEM_STATES = ("failed", "degraded")
 
 
 def header_line(
-    board: Board,
+    statuses: EnvironmentStatuses,
     selected: TreeLine | None,
     width: int,
     glyphs: Glyphs,
@@ -24,7 +24,7 @@ def header_line(
     """Program name and path of the selection on the left; counts and badges (simulated, read-only) on the right."""
     left: Line = (Span(" Gondolier ", "title"), Span("  "), *_path(selected, glyphs))
     watching = (Span(f"{watched} watched   ", "accent"),) if watched else ()
-    right = (*watching, *_counts(board, glyphs, contexts, short=width < 100), *_badges(selected, read_only))
+    right = (*watching, *_counts(statuses, glyphs, contexts, short=width < 100), *_badges(selected, read_only))
     return spread(left, (*right, Span(" ")), width, glyphs.ellipsis)
 
 
@@ -38,27 +38,29 @@ def _path(selected: TreeLine | None, glyphs: Glyphs) -> Line:
     return tuple(spans)
 
 
-def _counts(board: Board, glyphs: Glyphs, contexts: int, short: bool) -> Line:
-    if contexts and not len(board):
+def _counts(statuses: EnvironmentStatuses, glyphs: Glyphs, contexts: int, short: bool) -> Line:
+    if contexts and not len(statuses):
         return (Span(format_count(contexts, "context"), "dim"),)
-    if not board.loaded:
+    if not statuses.loaded:
         return (Span("loading environments", "dim"),)
-    clusters = sum(component.kind == "KubernetesCluster" for branch in board for component in branch.status.components)
-    totals = f"{format_count(len(board), 'environment')}  {format_count(clusters, 'cluster')}"
+    clusters = sum(
+        component.kind == "KubernetesCluster" for branch in statuses for component in branch.status.components
+    )
+    totals = f"{format_count(len(statuses), 'environment')}  {format_count(clusters, 'cluster')}"
     spans = [Span("" if short else totals, "dim")]
-    problems = _count_problems(board)
+    problems = _count_problems(statuses)
     if problems:
         spans.append(Span(f"  {glyphs.states['degraded']} {problems}" + ("" if short else " degraded"), "warn"))
-    lost = sum(branch.stale_since is not None for branch in board)
+    lost = sum(branch.stale_since is not None for branch in statuses)
     if lost:
         spans.append(Span(f"  {glyphs.states['stale']} {lost}" + ("" if short else " stale"), "stale"))
     return tuple(spans)
 
 
-def _count_problems(board: Board) -> int:
+def _count_problems(statuses: EnvironmentStatuses) -> int:
     """The number of components with problems; an environment with a problem but no such component counts as one."""
     count = 0
-    for branch in board:
+    for branch in statuses:
         states = [component_state(branch.status, component) for component in branch.status.components]
         faults = sum(state in _PROBLEM_STATES for state in states)
         count += faults or environment_state(branch.status) in _PROBLEM_STATES

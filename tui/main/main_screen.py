@@ -53,7 +53,7 @@ _OPENED_BY = {
 """The actions that open objects; all others are described."""
 
 _REFRESH_INTERVAL = 0.1
-"""Minimum number of seconds between two repaints of the board; changes in between are combined."""
+"""Minimum number of seconds between two repaints of the statuses; changes in between are combined."""
 
 
 class MainScreen(BaseScreen, inherit_bindings=False):
@@ -101,8 +101,8 @@ class MainScreen(BaseScreen, inherit_bindings=False):
         self.feeds = Feeds(
             connect,
             shared,
-            self.board,
-            self.board_changed,
+            self.statuses,
+            self.statuses_changed,
             self._report_error,
             withdraw=self._withdraw_error,
             first=self.contexts.read,
@@ -126,11 +126,11 @@ class MainScreen(BaseScreen, inherit_bindings=False):
     def on_mount(self) -> None:
         self.set_class(self.shared.glyphs.ascii, "-ascii")
         self.environments.focus()
-        self.refresh_board()
+        self.refresh_statuses()
         repeat(self, 1.0, self._tick)
 
     def start(self) -> None:
-        """Connect, and keep the board up to date."""
+        """Connect, and keep the statuses up to date."""
         start_worker(self, self.feeds.run, "feeds")
 
     @property
@@ -141,33 +141,33 @@ class MainScreen(BaseScreen, inherit_bindings=False):
         """
         return self.app.screen is self or (self.app.screen.is_modal and super().is_current)
 
-    # Updates of the board
+    # Updates of the statuses
 
-    def board_changed(self) -> None:
+    def statuses_changed(self) -> None:
         if self.refreshing:
             return
         self.refreshing = True
-        run_later(self, max(_REFRESH_INTERVAL - (monotonic() - self._refreshed), 0.001), self.refresh_board)
+        run_later(self, max(_REFRESH_INTERVAL - (monotonic() - self._refreshed), 0.001), self.refresh_statuses)
 
-    def refresh_board(self) -> None:
+    def refresh_statuses(self) -> None:
         self.refreshing = False
         self._refreshed = monotonic()
         self.changes.follow()
-        self.panes.tuck_tree(bool(len(self.shared.contexts)) and not len(self.board))
+        self.panes.tuck_tree(bool(len(self.shared.contexts)) and not len(self.statuses))
         self.environments.show_tree(self.tree_contents.lines(), self.tree_contents.placeholder)
         self._show_selection()
         self.first_use.offer()
 
     def _show_selection(self, restart: bool = False) -> None:
         line = self.line
-        self.pane.show_line(line, self.board.loaded, restart)
+        self.pane.show_line(line, self.statuses.loaded, restart)
         self.offers_changed()
 
     def offers_changed(self) -> None:
         line, shared = self.line, self.shared
         read_only, contexts = shared.permissions.read_only, len(shared.contexts)
         about = partial(header_line, read_only=read_only, contexts=contexts, watched=self.watched)
-        self.query_one(HeaderLine).show(lambda width: [about(self.board, line, width, shared.glyphs)])
+        self.query_one(HeaderLine).show(lambda width: [about(self.statuses, line, width, shared.glyphs)])
         pane_keys = self.pane.keys if self.pane.has_focus_within else ()
         hints = key_hints(self.actions.offers, pane_keys, shared.keys, tree_hidden=self.panes.hides_tree)
         self.query_one(KeyLine).show_hints(self.actions.with_command_hints(hints))
@@ -184,8 +184,8 @@ class MainScreen(BaseScreen, inherit_bindings=False):
             gc.collect(1)
         if not self.is_current:
             return
-        if self.board.has_ages:
-            self.refresh_board()
+        if self.statuses.has_ages:
+            self.refresh_statuses()
         self.pane.tick()
 
     def _report_error(self, text: str) -> None:

@@ -23,14 +23,14 @@ async def quit_console(screen: BaseScreen) -> None:
 
 
 async def _live_runs(screen: BaseScreen) -> Sequence[str]:
-    """The environments with a run in progress, read from the database because the board may be out of date."""
+    """The environments with a run in progress, read from the database because the statuses may be out of date."""
     if screen.shared.api is None:
-        return screen.board.running
+        return screen.statuses.running
     try:
         listed = await screen.shared.api.environments.list()
     except Exception:
-        # An unreachable database must not prevent the user from leaving; the board is the best remaining source.
-        return screen.board.running
+        # An unreachable database must not prevent the user from leaving; the known statuses are the next best source.
+        return screen.statuses.running
     return [status.environment for status in listed if status.status in LIVE_RUN]
 
 

@@ -27,25 +27,25 @@ class TreeContents:
         self._filter = ""
 
     def lines(self) -> Sequence[TreeLine]:
-        """The lines of the board as it is now."""
+        """The lines of the statuses as they are now."""
         self._collapse_new()
         screen = self._screen
-        only_contexts = len(screen.shared.contexts) and not len(screen.board)
+        only_contexts = len(screen.shared.contexts) and not len(screen.statuses)
         screen.query_one("#side", Widget).border_title = "Contexts" if only_contexts else "Environments"
         contexts = context_lines(screen.shared.contexts)
         now = screen.shared.clock()
-        return tree_lines(screen.board, self._toggled, self._filter, now, pages=self._pages, contexts=contexts)
+        return tree_lines(screen.statuses, self._toggled, self._filter, now, pages=self._pages, contexts=contexts)
 
     @property
     def placeholder(self) -> str:
         """The text of an empty tree."""
         if self._filter:
             return f"no name contains {self._filter}"
-        return _NO_ENVIRONMENTS if self._screen.board.loaded else "loading environments"
+        return _NO_ENVIRONMENTS if self._screen.statuses.loaded else "loading environments"
 
     def _collapse_new(self) -> None:
         """Collapse new environments except the first when there are many, so that the list fits on the screen."""
-        names = [branch.status.environment for branch in self._screen.board]
+        names = [branch.status.environment for branch in self._screen.statuses]
         new = [name for name in names if name not in self._known]
         self._known.update(new)
         if len(names) > _MAX_EXPANDED:
@@ -54,12 +54,12 @@ class TreeContents:
     def toggle(self, key: LineKey) -> None:
         """Expand or collapse a line."""
         self._toggled ^= {key}
-        self._screen.refresh_board()
+        self._screen.refresh_statuses()
 
     def show_more(self, parent: LineKey) -> None:
         """List another page of the lines below `parent`."""
         self._pages[parent] = self._pages.get(parent, 1) + 1
-        self._screen.refresh_board()
+        self._screen.refresh_statuses()
 
     # Filter
 
@@ -92,7 +92,7 @@ class TreeContents:
         self._filter = text.strip()
         side = self._screen.query_one("#side", Widget)
         side.border_subtitle = f"filter: {self._filter}" if self._filter else ""
-        self._screen.refresh_board()
+        self._screen.refresh_statuses()
 
     def _cancel_filter(self) -> None:
         self._set_filter("")

@@ -12,8 +12,8 @@ from core.api.status import ComponentStatus
 from core.api.tables import LiveRow
 from core.api.views import Usage
 from tui.objects.usage_columns import cpu_text, memory_text, sparkline
-from tui.state.board import Branch
 from tui.state.contexts import OpenContext
+from tui.state.statuses import Branch
 from tui.widgets.glyphs import TONE_OF, Glyphs, State
 from tui.widgets.health import component_state, condition_state, environment_label, environment_state
 from tui.widgets.text import EMPTY, Line, Span, cell, fit, shorten, spread

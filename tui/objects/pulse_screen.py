@@ -17,8 +17,8 @@ from core.api.objects import ClusterRef
 from core.api.tables import TableQuery
 from tui.objects.live_table import STATE_OF
 from tui.objects.pulse import ClusterPulse, newest_warnings, pulse_lines
-from tui.state.board import Board
 from tui.state.shared import SharedState, describe_error
+from tui.state.statuses import EnvironmentStatuses
 from tui.widgets.background_work import repeat, run_later, start_worker
 from tui.widgets.line_view import LineView
 from tui.widgets.notice_line import NoticeLine
@@ -48,10 +48,10 @@ class PulseScreen(Screen[None], inherit_bindings=False):
         Binding("escape,q", "dismiss", "Back", id="pulse.close"),
     ]
 
-    def __init__(self, shared: SharedState, board: Board) -> None:
+    def __init__(self, shared: SharedState, statuses: EnvironmentStatuses) -> None:
         super().__init__()
         self.shared = shared
-        self._board = board
+        self._statuses = statuses
         self._pulses: dict[ClusterRef, ClusterPulse] = {}
         self._update_pending = False
 
@@ -93,7 +93,7 @@ class PulseScreen(Screen[None], inherit_bindings=False):
         shared = self.shared
         connected = [context for context in shared.contexts if context.status.cluster in self._pulses]
         render = partial(pulse_lines, width=width, now=shared.clock(), contexts=connected)
-        return render(self._board, self._pulses, shared.usages, shared.glyphs)
+        return render(self._statuses, self._pulses, shared.usages, shared.glyphs)
 
     def _namespaces(self, cluster: ClusterRef) -> tuple[str, ...]:
         """The namespaces of a cluster that the user may see; () means all."""

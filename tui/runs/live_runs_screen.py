@@ -13,9 +13,9 @@ from tui.dialogs.table_page import TablePage
 from tui.runs.live_runs_table import KEYS, LiveRunRow, live_runs_table
 from tui.runs.report import newest
 from tui.runs.run_view import RunView
-from tui.state.board import Board
 from tui.state.console_actions import Offer, offer_on
 from tui.state.shared import SharedState, describe_error
+from tui.state.statuses import EnvironmentStatuses
 from tui.widgets.background_work import repeat, start_worker
 from tui.widgets.batches import batches
 from tui.widgets.table_lines import TableLines
@@ -34,9 +34,9 @@ class LiveRunsScreen(TablePage[str | None], inherit_bindings=False):
         Binding("H", "pause", "Pause or resume the run", id="live-runs.pause"),
     ]
 
-    def __init__(self, shared: SharedState, board: Board) -> None:
+    def __init__(self, shared: SharedState, statuses: EnvironmentStatuses) -> None:
         super().__init__(shared)
-        self._board = board
+        self._statuses = statuses
         self._followed: set[str] = set()
 
     def on_mount(self) -> None:
@@ -49,7 +49,7 @@ class LiveRunsScreen(TablePage[str | None], inherit_bindings=False):
     def tick(self) -> None:
         """Update the times once a second, and follow runs that started meanwhile."""
         self.lines.tick()
-        for name in self._board.running:
+        for name in self._statuses.running:
             if name not in self._followed:
                 self._followed.add(name)
                 start_worker(self, partial(self._follow, name), f"run of {name}")
@@ -94,7 +94,7 @@ class LiveRunsScreen(TablePage[str | None], inherit_bindings=False):
 
     def _act(self, action: str) -> None:
         row = self.lines.selected
-        branch = self._board.get(row.environment) if row is not None else None
+        branch = self._statuses.get(row.environment) if row is not None else None
         if row is None or branch is None:
             return
         offer = offer_on(branch.status, action, self.shared.permissions)

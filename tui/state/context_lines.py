@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from core.api.status import EnvironmentStatus
-from tui.state.board import Branch
-from tui.state.contexts import ContextBoard, OpenContext
+from tui.state.contexts import ContextStatuses, OpenContext
+from tui.state.statuses import Branch
 from tui.state.tree import LineKey, TreeLine
 from tui.widgets.health import worst
 from tui.widgets.text import format_count
@@ -14,15 +14,15 @@ from tui.widgets.text import format_count
 _NOTES = {"unknown": "", "working": "connecting", "failed": "no connection", "stale": "connection lost"}
 
 
-def context_lines(board: ContextBoard) -> Iterator[TreeLine]:
+def context_lines(statuses: ContextStatuses) -> Iterator[TreeLine]:
     """A line for each context, and below it its namespaces once it is connected; groups come last."""
     groups: dict[str, list[OpenContext]] = {}
-    for context in board:
-        groups.setdefault(board.group_of(context.status.name), []).append(context)
+    for context in statuses:
+        groups.setdefault(statuses.group_of(context.status.name), []).append(context)
     for context in groups.pop("", []):
         yield from _lines(context, ())
     for name, contexts in groups.items():
-        key = board.group_key(name)
+        key = statuses.group_key(name)
         yield _group_line(name, key, contexts)
         for context in contexts:
             yield from _lines(context, key)

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from core.api.objects import ClusterRef
 from core.api.status import EnvironmentStatus
 from core.model.schema.guardrails import matches
-from tui.state.board import Branch
+from tui.state.statuses import Branch
 from tui.widgets.glyphs import State
 
 if TYPE_CHECKING:
@@ -39,7 +39,7 @@ class OpenContext:
         return self.details.namespaces if self.details is not None and self.details.limited else ()
 
 
-class ContextBoard:
+class ContextStatuses:
     """All contexts that do not belong to an environment, in the order of the kubeconfigs."""
 
     def __init__(self) -> None:

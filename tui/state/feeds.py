@@ -1,4 +1,4 @@
-"""Keeps the board current: connects, lists the environments, follows each one and reconnects."""
+"""Updates the environments' statuses: connects, lists the environments, follows each one and reconnects."""
 
 from __future__ import annotations
 
@@ -6,8 +6,8 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING
 
-from tui.state.board import Board
 from tui.state.shared import SharedState, describe_error
+from tui.state.statuses import EnvironmentStatuses
 
 if TYPE_CHECKING:
     from core.api.backend import ConsoleApi
@@ -22,9 +22,9 @@ _LONGEST_DELAY = 30.0
 
 
 class Feeds:
-    """Updates the board; a lost environment never delays others.
+    """Updates the statuses; a lost environment never delays others.
 
-    `changed` is called after each update of the board, `notify` with each message for the user,
+    `changed` is called after each update of the statuses, `notify` with each message for the user,
     `withdraw` with a message that no longer holds, `first` before each reading of the database.
     """
 
@@ -32,7 +32,7 @@ class Feeds:
         self,
         connect: Connect,
         shared: SharedState,
-        board: Board,
+        statuses: EnvironmentStatuses,
         changed: Callable[[], None],
         notify: Callable[[str], None],
         *,
@@ -41,7 +41,7 @@ class Feeds:
     ) -> None:
         self._connect = connect
         self._shared = shared
-        self._board = board
+        self._statuses = statuses
         self._changed = changed
         self._notify = notify
         self._withdraw = withdraw
@@ -51,7 +51,7 @@ class Feeds:
         self._error = ""
 
     async def run(self) -> None:
-        """Update the board until cancelled."""
+        """Update the statuses until cancelled."""
         try:
             self._shared.api = await self._connect_with_retries()
             while True:
@@ -86,7 +86,7 @@ class Feeds:
 
     async def _list(self) -> None:
         try:
-            added, removed = self._board.reload(await self._shared.backend().environments.list())
+            added, removed = self._statuses.reload(await self._shared.backend().environments.list())
         except Exception as error:
             self._report_once(describe_error(error))
             return
@@ -113,7 +113,7 @@ class Feeds:
             try:
                 async for status in self._shared.backend().environments.changes(name):
                     delay = _FIRST_DELAY
-                    self._board.receive(status)
+                    self._statuses.receive(status)
                     self._changed()
             except asyncio.CancelledError:
                 if _is_cancelled():
@@ -121,7 +121,7 @@ class Feeds:
                 trouble = "the connection was closed"
             except Exception as error:
                 trouble = describe_error(error)
-            self._board.mark_stale(name, trouble, self._shared.clock())
+            self._statuses.mark_stale(name, trouble, self._shared.clock())
             self._changed()
             await self._pause(delay)
             delay = min(delay * 2, _LONGEST_DELAY)

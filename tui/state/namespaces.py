@@ -7,7 +7,7 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import asdict, dataclass, replace
 
 from core.api.objects import ClusterRef
-from tui.state.contexts import ContextBoard
+from tui.state.contexts import ContextStatuses
 from tui.state.saved_lines import SavedLines
 
 MOST_FAVOURITES = 9
@@ -35,7 +35,7 @@ class _Record:
 class Namespaces:
     """A choice counts at once, and for later sessions when it is saved; `chosen` is called for each one."""
 
-    def __init__(self, contexts: ContextBoard) -> None:
+    def __init__(self, contexts: ContextStatuses) -> None:
         self._contexts = contexts
         self._saved: dict[tuple[str, str], _Record] | None = None
         self._session: dict[tuple[str, str], _Record] = {}

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from tui.state.console_actions import Permissions
-from tui.state.contexts import ContextBoard
+from tui.state.contexts import ContextStatuses
 from tui.state.namespaces import Namespaces
 from tui.widgets.glyphs import UNICODE, Glyphs
 
@@ -36,7 +36,7 @@ class SharedState:
     api: ConsoleApi | None = None
     permissions: Permissions = field(default_factory=Permissions)
     clusters: Sequence[ClusterRef] = ()
-    contexts: ContextBoard = field(default_factory=ContextBoard)
+    contexts: ContextStatuses = field(default_factory=ContextStatuses)
     kinds: dict[ClusterRef, Sequence[Kind]] = field(default_factory=dict)
     usages: dict[ClusterRef, Usage] = field(default_factory=dict)
     log_settings: LogSettings | None = None

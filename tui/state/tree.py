@@ -10,7 +10,7 @@ from typing import Literal
 from core.actions import Selection, Subject
 from core.api.objects import ClusterRef
 from core.api.status import ComponentStatus, EnvironmentStatus, InstanceStatus, NodeStatus
-from tui.state.board import Branch
+from tui.state.statuses import Branch
 from tui.widgets.glyphs import State
 from tui.widgets.health import (
     age,

@@ -26,12 +26,12 @@ async def cloud_choices(cloud: str, region: str | None = None, project: str | No
     """
     await asyncio.to_thread(_import_library)
     from core.providers.openstack.client.calls import Calls
-    from core.providers.openstack.client.login import Login
+    from core.providers.openstack.client.login import CloudLogin
     from core.providers.openstack.objects.listing import network_row
     from core.providers.openstack.objects.offerings import Offerings
     from core.providers.openstack.preflight.quotas import quotas
 
-    calls = Calls(Login(cloud, region, project, TIMEOUT), retry_timeout=RETRY_SECONDS)
+    calls = Calls(CloudLogin(cloud, region, project, TIMEOUT), retry_timeout=RETRY_SECONDS)
     catalogue = Offerings(calls)
     try:
         flavors, images, key_pairs, zones, networks, limits = await asyncio.gather(

@@ -126,9 +126,9 @@ async def _remains(calls: Calls) -> dict[Marks, tuple[tuple[str, ...], tuple[str
 @asynccontextmanager
 async def _entered(provider: OpenStack) -> AsyncIterator[Calls]:
     from core.providers.openstack.client.calls import Calls
-    from core.providers.openstack.client.login import Login
+    from core.providers.openstack.client.login import CloudLogin
 
-    calls = Calls(Login(provider.cloud, provider.region, provider.project))
+    calls = Calls(CloudLogin(provider.cloud, provider.region, provider.project))
     try:
         yield calls
     finally:

@@ -133,7 +133,7 @@ class Restores:
                 if roll_back:
                     return await self._roll_back(context, source, targets, printer, entry, warnings=warnings)
                 stages = _with_warnings(warnings, restore_stages(context, source, targets))
-                return await self._execute(context, self._order(context), stages, printer, entry)
+                return await self._execute(context, self._run_request(context), stages, printer, entry)
 
     async def _examine(
         self, context: EnvironmentContext, source: RestoreSource, accepted: Collection[str], *, roll_back: bool
@@ -167,7 +167,7 @@ class Restores:
             restores = await prepare_restores(context, source, targets, report)
             volumes = await plan_volume_restore(context, source)
 
-        present = self._order(context)
+        present = self._run_request(context)
 
         def prepare() -> None:
             present.prepare()
@@ -176,11 +176,11 @@ class Restores:
                 request_restore(context.clusters[target.cluster], replace(restores[target.cluster], begun=True))
             record_volume_restore(context, volumes)
 
-        order = replace(present, document=former_document(context.declared, targets), prepare=prepare)
-        async with self._observed(context.name, order.document) as former:
+        run_request = replace(present, document=former_document(context.declared, targets), prepare=prepare)
+        async with self._observed(context.name, run_request.document) as former:
             former.ownership = context.ownership
             stages = _with_warnings(warnings, requested_restore_stages(former, list(restores), volumes))
-            return await self._execute(former, order, stages, printer, entry)
+            return await self._execute(former, run_request, stages, printer, entry)
 
     async def describe_recovery(self, environment: str, cluster: str, accepted: Collection[str] = ()) -> list[str]:
         """What a recovery would do, in sentences. Raises the `Refusal` that it would."""
@@ -198,7 +198,7 @@ class Restores:
         async with self._recoverable(environment, cluster, accepted) as (context, consent):
             stages = _with_warnings(_loss_warnings(consent), recovery_stages(context, cluster))
             with self._records.journal.entry("restore", environment=environment, subject=environment) as entry:
-                return await self._execute(context, self._order(context), stages, printer, entry)
+                return await self._execute(context, self._run_request(context), stages, printer, entry)
 
     @asynccontextmanager
     async def _recoverable(
@@ -237,7 +237,7 @@ class Restores:
             await context.observe()
             yield context
 
-    def _order(self, context: EnvironmentContext) -> RunRequest:
+    def _run_request(self, context: EnvironmentContext) -> RunRequest:
         record = context.record_at_opening or self._records.record(context.name)
         _, text, draft = (
             (None, record.document, None) if record.document else self._records.document_to_deploy(context.name)
@@ -248,13 +248,13 @@ class Restores:
     async def _execute(
         self,
         context: EnvironmentContext,
-        order: RunRequest,
+        run_request: RunRequest,
         stages: Sequence[Stage],
         printer: Printer,
         entry: OpenEntry,
     ) -> Outcome:
         try:
-            return await self._foreground.execute(context, Run(self._store, order, stages), printer, entry)
+            return await self._foreground.execute(context, Run(self._store, run_request, stages), printer, entry)
         finally:
             for cluster in context.clusters.values():
                 cancel_restore(cluster)

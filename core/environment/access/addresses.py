@@ -10,7 +10,7 @@ from core.environment.access.ssh_keys import host_key
 from core.machines.ssh.access import Access
 from core.machines.ssh.routes import BASTION, Route, route
 from core.model.environment import Environment
-from core.model.schema.ssh_login import Login
+from core.model.schema.ssh_login import SshLogin
 from core.store.machines import MachineRecord
 from core.support.errors import Trouble
 
@@ -31,7 +31,7 @@ class MachineAccess:
         keys: Path,
         records: Callable[[], Sequence[MachineRecord]],
         record: Callable[[str], MachineRecord | None],
-        former: Callable[[str], Login | None] = lambda label: None,
+        former: Callable[[str], SshLogin | None] = lambda label: None,
     ) -> None:
         self._environment = environment
         self._keys = keys
@@ -63,11 +63,11 @@ class MachineAccess:
         """The address of a machine, and its jump host."""
         return route(self._environment.provider.cloud_reach, record, self._records())
 
-    def declared(self, identity: str | None) -> Login | None:
+    def declared(self, identity: str | None) -> SshLogin | None:
         """The login that the document declares under this label."""
         return next((login for login in self._environment.provider.logins.values() if login.label == identity), None)
 
-    def _login(self, identity: str | None) -> Login | None:
+    def _login(self, identity: str | None) -> SshLogin | None:
         is_inventory_host = self._environment.provider.kind == "inventory" and identity
         return self.declared(identity) or (self._former(identity) if is_inventory_host and identity else None)
 
@@ -95,6 +95,6 @@ def host_connection_name(label: str) -> str:
     return f"{_HOST}{label}"
 
 
-def _bastion(declared: Login | None) -> Access | None:
+def _bastion(declared: SshLogin | None) -> Access | None:
     # Machine names contain no blank, so this one is free.
     return declared_access(f"bastion {declared.address}", declared, None) if declared else None

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 
-from core.model.schema.ssh_login import Login
+from core.model.schema.ssh_login import SshLogin
 from core.providers.base import CloudMachine
 from core.store.documents import parse_stored
 from core.store.machines import MachineRecord
@@ -39,7 +39,7 @@ def former_hosts(
     return former
 
 
-def former_login(store: Store, environment: str, label: str) -> Login | None:
+def former_login(store: Store, environment: str, label: str) -> SshLogin | None:
     """The login of a host in the newest document that declared it."""
     for deployment in store.deployments.list(environment):
         with suppress(Trouble, ValueError):

@@ -9,7 +9,7 @@ from core.machines.ssh.access import Access
 from core.machines.ssh.config import resolve_login
 from core.model.environment import Environment
 from core.model.schema.secret import SecretReference
-from core.model.schema.ssh_login import Login
+from core.model.schema.ssh_login import SshLogin
 from core.store.home import expand_path
 from core.store.secrets import read_secret
 from core.store.surroundings import surroundings
@@ -24,7 +24,7 @@ _typed: dict[str, str] = {}
 """Passphrases that the user typed, kept as long as this process runs."""
 
 
-def with_login(access: Access, declared: Login) -> Access:
+def with_login(access: Access, declared: SshLogin) -> Access:
     """Access to a machine with the declared keys and passwords.
 
     Raises:
@@ -41,7 +41,7 @@ def with_login(access: Access, declared: Login) -> Access:
     )
 
 
-def declared_access(name: str, declared: Login, jump: Access | None = None) -> Access:
+def declared_access(name: str, declared: SshLogin, jump: Access | None = None) -> Access:
     """Access to a machine whose address is declared."""
     target = resolve_login(declared)
     return with_login(Access(name, target.address, target.port, target.user, declared.host_key, None, jump), declared)
@@ -73,7 +73,7 @@ async def unlock_keys(environment: Environment, ask: Ask) -> None:
             _typed[declared.key_file] = await ask(f"Passphrase of {declared.key_file}: ")
 
 
-async def _needs_passphrase(declared: Login) -> bool:
+async def _needs_passphrase(declared: SshLogin) -> bool:
     from core.machines.ssh.login_keys import PassphraseNeeded
 
     try:
@@ -83,15 +83,15 @@ async def _needs_passphrase(declared: Login) -> bool:
     return False
 
 
-def _logins_by_key(environment: Environment) -> Iterable[Sequence[Login]]:
+def _logins_by_key(environment: Environment) -> Iterable[Sequence[SshLogin]]:
     """The declared logins, grouped by key."""
-    groups: dict[object, list[Login]] = {}
+    groups: dict[object, list[SshLogin]] = {}
     for login in environment.provider.logins.values():
         groups.setdefault((login.key_file, login.passphrase, login.agent), []).append(login)
     return groups.values()
 
 
-async def _load_keys(declared: Login) -> None:
+async def _load_keys(declared: SshLogin) -> None:
     from core.machines.ssh.login_keys import login_keys
 
     async with login_keys(declared_access("", declared)):

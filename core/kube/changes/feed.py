@@ -17,7 +17,7 @@ from core.kube.changes.events import event_seconds, scalings
 from core.kube.changes.fields import hide_in_spec
 from core.kube.changes.objects import spec_change
 from core.kube.changes.revisions import read_revisions, rollouts
-from core.kube.changes.sources import REVISIONED_KINDS, ReadContext, Source, deletion_changes, sources
+from core.kube.changes.sources import REVISIONED_KINDS, ReadContext, WatchedKind, deletion_changes, sources
 from core.kube.changes.subjects import Subject, owning_workload, subject_of, subject_title
 from core.kube.changes.traces import NodeTrace, Trace
 from core.kube.client import paths
@@ -168,7 +168,7 @@ class ClusterFeed:
         names = self._query.namespaces if target is None else (target.namespace,) if target.namespace else ()
         return names if kind.namespaced and 0 < len(names) <= _MAX_NAMESPACES else ("",)
 
-    async def _follow(self, cluster: Cluster, source: Source, namespace: str, *, once: bool) -> None:
+    async def _follow(self, cluster: Cluster, source: WatchedKind, namespace: str, *, once: bool) -> None:
         kind, name = source.kind, f"{source.kind.id} {namespace}"
         before = {uid: row for uid, row in self._traces[kind].items() if namespace in ("", row.metadata.namespace)}
         path = paths.collection(kind.version, kind.resource, namespace or None)
@@ -193,7 +193,7 @@ class ClusterFeed:
                 if once:
                     return
 
-    def _record(self, source: Source, delta: Delta[Any]) -> None:
+    def _record(self, source: WatchedKind, delta: Delta[Any]) -> None:
         """Record the changes that one object shows."""
         assert isinstance(delta, Added | Modified | Deleted)
         row, now = delta.row, self._clock()

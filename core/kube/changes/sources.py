@@ -74,7 +74,7 @@ Reader = Callable[[ReadContext, Any, Any], Iterator[Change]]
 
 
 @dataclass(frozen=True, slots=True)
-class Source:
+class WatchedKind:
     """A kind, the format of its rows, and the function that reads their changes."""
 
     kind: Kind
@@ -88,7 +88,7 @@ def deletion_changes(context: ReadContext, row: Any) -> Iterator[Change]:
         yield deletion_change(subject_of(context.cluster, context.kind, row.metadata), context.now)
 
 
-def sources(query: ChangesQuery) -> Sequence[Source]:
+def sources(query: ChangesQuery) -> Sequence[WatchedKind]:
     """What to read for a query; kinds without a namespace only for whole clusters, or for a single object of theirs."""
     target = query.target
     if target is None:
@@ -97,7 +97,7 @@ def sources(query: ChangesQuery) -> Sequence[Source]:
     if not target.kind.namespaced:
         relevant = [source for source in relevant if source.kind in (EVENT, target.kind)]
     has_source = any(source.kind == target.kind for source in relevant)
-    return relevant if has_source else [*relevant, Source(target.kind, MetadataTraceRows, _read_metadata)]
+    return relevant if has_source else [*relevant, WatchedKind(target.kind, MetadataTraceRows, _read_metadata)]
 
 
 def _read_metadata(context: ReadContext, before: Any, row: Trace) -> Iterator[Change]:
@@ -133,14 +133,14 @@ def _event_rows(since: float) -> TypedRows[Any]:
     return TypedRows(EventRow)
 
 
-_SOURCES: tuple[Source, ...] = (
-    Source(EVENT, _event_rows, _read_event),
-    Source(NODE, node_rows, _read_node),
-    *(Source(kind, workload_rows, _read_manifest) for kind in REVISIONED_KINDS),
-    *(Source(kind, manifest_rows, _read_manifest) for kind in (SERVICE, INGRESS, CRON_JOB, _AUTOSCALER)),
-    *(Source(kind, MetadataTraceRows, _read_metadata) for kind in (SECRET, CONFIG_MAP, NAMESPACE, JOB, CLAIM)),
-    *(Source(kind, MetadataTraceRows, _read_metadata) for kind in (_POLICY, _BUDGET, _ROLE, _BINDING)),
-    Source(POD, pod_rows, _read_pod),
+_SOURCES: tuple[WatchedKind, ...] = (
+    WatchedKind(EVENT, _event_rows, _read_event),
+    WatchedKind(NODE, node_rows, _read_node),
+    *(WatchedKind(kind, workload_rows, _read_manifest) for kind in REVISIONED_KINDS),
+    *(WatchedKind(kind, manifest_rows, _read_manifest) for kind in (SERVICE, INGRESS, CRON_JOB, _AUTOSCALER)),
+    *(WatchedKind(kind, MetadataTraceRows, _read_metadata) for kind in (SECRET, CONFIG_MAP, NAMESPACE, JOB, CLAIM)),
+    *(WatchedKind(kind, MetadataTraceRows, _read_metadata) for kind in (_POLICY, _BUDGET, _ROLE, _BINDING)),
+    WatchedKind(POD, pod_rows, _read_pod),
 )
 """In request order: the first lines come from small responses, the many pods last."""
 

@@ -58,7 +58,7 @@ class Failures:
             raise type(self._last)(self._last.what, fix=self._last.fix)
 
 
-class Login(ABC):
+class ClusterLogin(ABC):
     """A source of credentials, shared by the clients of all threads.
 
     It logs in on a thread of its own, so that a cancelled request neither interrupts a user who is typing a code, nor
@@ -132,7 +132,7 @@ class Login(ABC):
         attempt.set_result(credential)
 
 
-class TokenFile(Login):
+class TokenFile(ClusterLogin):
     """A file whose token is replaced from time to time.
 
     While it cannot be read, the token that was read last is used, or else `fallback`, the user's `token`

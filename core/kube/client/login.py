@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from core.kube.client.contexts import KubeContext
-from core.kube.client.credentials import Login, TokenFile
+from core.kube.client.credentials import ClusterLogin, TokenFile
 
 if TYPE_CHECKING:
     from core.api.live.contexts import LoginEvent
@@ -25,10 +25,10 @@ class Logins:
 
     def __init__(self) -> None:
         self._plugins: dict[str, PluginLogin] = {}
-        self._providers: dict[str, Login] = {}
+        self._providers: dict[str, ClusterLogin] = {}
         self._listeners: list[Callable[[LoginEvent], None]] = []
 
-    def of(self, context: KubeContext) -> Login | None:
+    def of(self, context: KubeContext) -> ClusterLogin | None:
         """The login of a context, None if its credentials are fixed or there are none.
 
         A token or password takes precedence over an `auth-provider`; these and a certificate take it over a plug-in
@@ -66,7 +66,7 @@ class Logins:
                 plugin.stop()
             self._listeners.remove(listener)
 
-    def _plugin(self, context: KubeContext) -> Login:
+    def _plugin(self, context: KubeContext) -> ClusterLogin:
         from core.kube.client.plugin import PluginLogin, cluster_info
 
         plugin = context.user["exec"]
@@ -76,7 +76,7 @@ class Logins:
         login.context = context
         return login
 
-    def _provider(self, context: KubeContext) -> Login:
+    def _provider(self, context: KubeContext) -> ClusterLogin:
         from core.kube.client.oidc import OidcLogin
 
         key = json.dumps([str(context.user_file), context.user_name, context.user["auth-provider"]], sort_keys=True)

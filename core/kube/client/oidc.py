@@ -18,7 +18,7 @@ from urllib.parse import parse_qsl, quote_plus, urlencode
 from urllib.request import Request, urlopen
 
 from core.kube.client.contexts import KubeContext
-from core.kube.client.credentials import Clock, Credential, Login
+from core.kube.client.credentials import Clock, ClusterLogin, Credential
 from core.kube.client.kubeconfig_writing import one_refresh_at_a_time, read_provider, save_tokens, wait_until_writable
 from core.support.errors import Trouble, Unreachable
 
@@ -36,7 +36,7 @@ class _Declined(Trouble):
     """The issuer answered that it does not accept the request."""
 
 
-class OidcLogin(Login):
+class OidcLogin(ClusterLogin):
     """Refreshes the tokens and saves them, because most issuers accept a refresh token only once."""
 
     _FINISHES_BEFORE_EXIT = True

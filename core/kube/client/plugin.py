@@ -15,7 +15,7 @@ import msgspec
 
 from core.api.live.contexts import LoginEvent
 from core.kube.client.contexts import Entry, KubeContext
-from core.kube.client.credentials import Clock, Credential, Login
+from core.kube.client.credentials import Clock, ClusterLogin, Credential
 from core.kube.client.plugin_process import PluginProcess, PluginTerminal
 from core.support.errors import Refusal, Trouble
 
@@ -40,7 +40,7 @@ class _ExecCredential(msgspec.Struct, frozen=True, rename="camel"):
     status: _Status | None = None
 
 
-class PluginLogin(Login):
+class PluginLogin(ClusterLogin):
     """A plug-in; `listener` returns who is told about its runs, None if they may use this program's terminal."""
 
     def __init__(

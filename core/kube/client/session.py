@@ -17,7 +17,7 @@ from weakref import WeakSet
 
 from core.kube.client.contexts import Entry, KubeContext
 from core.kube.client.credential_files import credential_files
-from core.kube.client.credentials import Credential, Login
+from core.kube.client.credentials import ClusterLogin, Credential
 from core.kube.client.http_client import HttpClient, open_client
 from core.kube.client.kubeconfig import Kubeconfig, resolve_context
 from core.kube.client.login import LOGINS
@@ -82,7 +82,7 @@ class Session:
         return resolve_context(self.kubeconfig, self._name, self._context_name)
 
     @cached_property
-    def _login(self) -> Login | None:
+    def _login(self) -> ClusterLogin | None:
         return LOGINS.of(self.context)
 
     @property

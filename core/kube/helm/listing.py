@@ -18,7 +18,7 @@ from core.kube.client import paths
 from core.kube.client.decoding import TableRows
 from core.kube.helm.storage import OWNER_SELECTOR, STORAGE_KINDS, Head, parse_time, read_head, storage_name
 from core.kube.helm.table import SHAPE, ReleaseRow
-from core.kube.listings.listing import ClusterOpener, Listing, Source
+from core.kube.listings.listing import ClusterOpener, Listing, RowSource
 from core.kube.rows import Metadata
 from core.support.errors import Trouble
 
@@ -50,14 +50,14 @@ class ReleaseListing(Listing):
                 reader.cancel()
             await asyncio.gather(*readers, return_exceptions=True)
 
-    def _open_sources(self) -> list[Source]:
+    def _open_sources(self) -> list[RowSource]:
         places = [(ref, name) for ref in self.query.clusters for name in self._namespaces()]
         return [self._source(kind, ref, name) for ref, name in places for kind in STORAGE_KINDS]
 
     def _reshape(self, form: TableRows) -> None:
         """The columns are Helm's, not those of Secrets."""
 
-    def _keep(self, source: Source, key: str, row: Any) -> None:
+    def _keep(self, source: RowSource, key: str, row: Any) -> None:
         release_row = _release_row(source.kind, row.metadata)
         if release_row is None:
             return

@@ -38,7 +38,7 @@ _KIND_SECONDS = 60.0
 
 
 @dataclass(slots=True)
-class Source:
+class RowSource:
     """The rows of one kind from one cluster and namespace (or all): where they are read, and their keys."""
 
     kind: Kind
@@ -116,12 +116,12 @@ class Listing:
     def _namespaces(self) -> Sequence[str]:
         return self.query.namespaces if self.kind.namespaced and self.query.namespaces else ("",)
 
-    def _open_sources(self) -> list[Source]:
+    def _open_sources(self) -> list[RowSource]:
         """The sources of the rows."""
         return [self._source(self.kind, ref, name) for ref in self.query.clusters for name in self._namespaces()]
 
-    def _source(self, kind: Kind, ref: ClusterRef, namespace: str) -> Source:
-        return Source(kind, SourceState(ref, namespace), self._row_format(kind), _path(kind, namespace))
+    def _source(self, kind: Kind, ref: ClusterRef, namespace: str) -> RowSource:
+        return RowSource(kind, SourceState(ref, namespace), self._row_format(kind), _path(kind, namespace))
 
     def _row_format(self, kind: Kind) -> RowFormat[Any]:
         if self._paths:
@@ -140,7 +140,7 @@ class Listing:
         self._changed.clear()
         return batch
 
-    async def _feed(self, source: Source) -> None:
+    async def _feed(self, source: RowSource) -> None:
         while True:
             try:
                 cluster = await self._opened(source.state.cluster)
@@ -166,7 +166,7 @@ class Listing:
                     if isinstance(delta, Lost) and await self._has_new_connection(source, cluster):
                         break
 
-    def _adopt_origin(self, source: Source, cluster: Cluster) -> None:
+    def _adopt_origin(self, source: RowSource, cluster: Cluster) -> None:
         """Start over if the context now points to another cluster; the previous one's rows were not deleted there."""
         if source.origin not in ("", cluster.origin):
             for key in source.keys:
@@ -176,7 +176,7 @@ class Listing:
             self._changed.set()
         source.origin = cluster.origin
 
-    async def _adopt_kind(self, source: Source) -> bool:
+    async def _adopt_kind(self, source: RowSource) -> bool:
         """Read the kind in the version that the cluster serves; returns False if it does not serve the kind."""
         if self._kind_of is None:
             return True
@@ -192,12 +192,12 @@ class Listing:
         source.path = _path(source.kind, source.state.namespace)
         return True
 
-    def _deltas(self, cluster: Cluster, source: Source) -> AsyncGenerator[Delta[Any], None]:
+    def _deltas(self, cluster: Cluster, source: RowSource) -> AsyncGenerator[Delta[Any], None]:
         follow = watch_rows if "watch" in source.kind.verbs else poll_rows
         labels, fields = self.query.labels, self.query.fields
         return follow(cluster, source.path, source.form, labels=labels, fields=fields, retry_now=self._retry_now)
 
-    async def _restrict_to_namespace(self, source: Source, cluster: Cluster) -> bool:
+    async def _restrict_to_namespace(self, source: RowSource, cluster: Cluster) -> bool:
         """Read only the user's own namespace from now on, if the user may not read all of them."""
         if source.state.namespace or source.state.synced:
             return False
@@ -210,14 +210,14 @@ class Listing:
             source.path = _path(source.kind, namespace)
         return bool(namespace)
 
-    async def _has_new_connection(self, source: Source, cluster: Cluster) -> bool:
+    async def _has_new_connection(self, source: RowSource, cluster: Cluster) -> bool:
         """Whether the connection settings have changed since the cluster was lost; False if unknown."""
         try:
             return await self._opened(source.state.cluster) is not cluster
         except Trouble:
             return False
 
-    def _apply(self, source: Source, delta: Delta[Any]) -> None:
+    def _apply(self, source: RowSource, delta: Delta[Any]) -> None:
         if isinstance(delta, Added | Modified):
             self._put(source, delta.row)
         elif isinstance(delta, Deleted):
@@ -228,7 +228,7 @@ class Listing:
             self._synced(source)
         self._changed.set()
 
-    def _put(self, source: Source, row: Any) -> None:
+    def _put(self, source: RowSource, row: Any) -> None:
         key = self._key(source, row)
         source.keys.add(key)
         source.unseen.discard(key)
@@ -236,7 +236,7 @@ class Listing:
             self._observer(source.state.cluster, source.kind, previous.row, row)
         self._keep(source, key, row)
 
-    def _drop(self, source: Source, key: str) -> None:
+    def _drop(self, source: RowSource, key: str) -> None:
         source.keys.discard(key)
         # With a selector, the object may only have ceased to match.
         unfiltered = not (self.query.labels or self.query.fields)
@@ -244,7 +244,7 @@ class Listing:
             self._observer(source.state.cluster, source.kind, previous.row, None)
         self._remove(key)
 
-    def _keep(self, source: Source, key: str, row: Any) -> None:
+    def _keep(self, source: RowSource, key: str, row: Any) -> None:
         """Show a new or changed object."""
         previous = self.rows.get(key)
         if previous is None or previous.row.metadata.resource_version != row.metadata.resource_version:
@@ -257,7 +257,7 @@ class Listing:
         if self.rows.pop(key, None) is not None:
             self._pending[key] = None
 
-    def _synced(self, source: Source) -> None:
+    def _synced(self, source: RowSource) -> None:
         """Remove the rows that the new list did not contain."""
         for key in source.unseen:
             self._drop(source, key)
@@ -275,7 +275,7 @@ class Listing:
         if [column.title for column in shape.columns] != [column.title for column in self.shape.columns]:
             self.shape, self._reshaped = shape, True
 
-    def _mark_lost(self, source: Source, reason: str, pause: float) -> None:
+    def _mark_lost(self, source: RowSource, reason: str, pause: float) -> None:
         now = time.time()
         since = source.state.since or now
         source.state = replace(source.state, since=since, trouble=reason, retry=now + pause)
@@ -290,7 +290,7 @@ class Listing:
         except TimeoutError:
             return
 
-    def _key(self, source: Source, row: Any) -> str:
+    def _key(self, source: RowSource, row: Any) -> str:
         return f"{source.state.cluster}/{identity(row)}"
 
 

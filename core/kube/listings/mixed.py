@@ -8,7 +8,7 @@ from typing import Any
 from core.api.objects import ClusterRef, Kind
 from core.api.tables import Column, Health, LiveRow, SortKey, TableQuery, TableShape
 from core.kube.client.decoding import TableRows
-from core.kube.listings.listing import ClusterOpener, Listing, Source
+from core.kube.listings.listing import ClusterOpener, Listing, RowSource
 from core.kube.rows import AnyRow, Metadata
 from core.kube.tables.columns import AGE, NAME, NAMESPACE
 from core.kube.tables.kinds import typed_kind
@@ -39,7 +39,7 @@ class MixedListing(Listing):
                 if not member_kind.verbs:
                     self._show_missing(ref, member_kind, "")
 
-    def _open_sources(self) -> list[Source]:
+    def _open_sources(self) -> list[RowSource]:
         places = [
             (kind, name)
             for kind, names in self._expected.items()
@@ -51,13 +51,13 @@ class MixedListing(Listing):
     def _reshape(self, form: TableRows) -> None:
         """The columns are the same for all kinds."""
 
-    def _synced(self, source: Source) -> None:
+    def _synced(self, source: RowSource) -> None:
         super()._synced(source)
         if isinstance(source.form, TableRows):
             self._shapes[source.kind.id] = server_shape(source.kind, source.form.columns)
         self._show_missing(source.state.cluster, source.kind, source.state.namespace)
 
-    def _keep(self, source: Source, key: str, row: Any) -> None:
+    def _keep(self, source: RowSource, key: str, row: Any) -> None:
         name = (row.metadata.namespace, row.metadata.name)
         if name in self._expected[source.kind]:
             super()._remove(_missing_key(source.state.cluster, source.kind, name))

@@ -14,7 +14,7 @@ from core.kube.client.errors import StreamTimeout
 from core.kube.client.watch import Deleted, Lost, Synced, watch
 from core.kube.logs.lines import LogDeleted, LogItem, LogLost, LogRestarted
 from core.kube.logs.outages import Outages, now
-from core.kube.logs.reading import Run, Source, has_finished, history, read_chunks, run_of, sources
+from core.kube.logs.reading import ContainerLog, Run, has_finished, history, read_chunks, run_of, sources
 from core.kube.rows import PodRow
 from core.kube.rows.status_text import pod_finished
 from core.support.backoff import Backoff
@@ -77,7 +77,7 @@ class _Options:
     tail: int | None
     name: str = ""
 
-    def sources(self, pod: PodRow) -> list[Source]:
+    def sources(self, pod: PodRow) -> list[ContainerLog]:
         return sources(pod, self.container, since=self.since, tail=self.tail)
 
 
@@ -173,7 +173,7 @@ class _Follower:
             [source for source in sources(pod, self._options.container) if source.container not in started]
         )
 
-    async def _start(self, log_sources: Sequence[Source]) -> None:
+    async def _start(self, log_sources: Sequence[ContainerLog]) -> None:
         for source in log_sources:
             self._started.setdefault(source.pod.metadata.uid, set()).add(source.container)
         if not self._pod:
@@ -206,7 +206,7 @@ class _Follower:
                 self._pods[row.metadata.uid] = row
             self._changed.notify_all()
 
-    async def _refresh_pod(self, source: Source) -> None:
+    async def _refresh_pod(self, source: ContainerLog) -> None:
         """Refresh the pod before reading on, because the watch may report a restart later than the log shows it."""
         path = paths.pod(source.pod.metadata.namespace, source.name)
         try:
@@ -219,7 +219,7 @@ class _Follower:
         else:
             await self._update_pod(row, deleted=False)
 
-    async def _follow(self, source: Source) -> None:
+    async def _follow(self, source: ContainerLog) -> None:
         """Read every run of a container, until its pod is deleted or finished."""
         pauses = Backoff(_FIRST_PAUSE, _LONGEST_PAUSE, 2)
         while (run := await self._next_run(source)) is not None:
@@ -242,7 +242,7 @@ class _Follower:
             if uid not in self._pods:
                 await self._send([LogDeleted(pod.metadata.name, namespace=pod.metadata.namespace)])
 
-    async def _next_run(self, source: Source) -> Run | None:
+    async def _next_run(self, source: ContainerLog) -> Run | None:
         """Wait for the run to read next; None if there will be no further run."""
         async with self._changed:
             while (pod := self._pods.get(source.pod.metadata.uid)) is not None:
@@ -255,7 +255,7 @@ class _Follower:
                 await self._changed.wait()
         return None
 
-    async def _switch_run(self, source: Source, run: Run) -> bool:
+    async def _switch_run(self, source: ContainerLog, run: Run) -> bool:
         """If a new run has started, finish the log of the old run and report the restart.
 
         Returns False if the rest of the old log cannot be read yet.
@@ -269,7 +269,7 @@ class _Follower:
         source.run = run.id
         return True
 
-    async def _read(self, source: Source, *, follow: bool, previous: bool = False) -> bool:
+    async def _read(self, source: ContainerLog, *, follow: bool, previous: bool = False) -> bool:
         """Pass on lines until the stream ends; returns False if it was interrupted or cannot be read yet.
 
         An interruption is not reported if reading resumes immediately.
@@ -295,7 +295,7 @@ class _Follower:
         if items:
             await self.queue.put(items)
 
-    async def _wait_for_change(self, source: Source, run: Run, pause: float) -> None:
+    async def _wait_for_change(self, source: ContainerLog, run: Run, pause: float) -> None:
         """Wait until the run is over, or until it is time to retry."""
 
         def over() -> bool:

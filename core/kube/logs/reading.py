@@ -35,7 +35,7 @@ class Run:
 
 
 @dataclass(eq=False, slots=True)
-class Source:
+class ContainerLog:
     """The log of a container with its read position; `ended` is True once the log of `run` was read completely.
 
     `tail` is the number of lines with which the first read starts, None for all.
@@ -86,10 +86,12 @@ def log_containers(pod: PodRow) -> list[str]:
     return [container.name for container in (*spec.init_containers, *spec.containers, *spec.ephemeral_containers)]
 
 
-def sources(pod: PodRow, container: str = "", *, since: int | None = None, tail: int | None = None) -> list[Source]:
+def sources(
+    pod: PodRow, container: str = "", *, since: int | None = None, tail: int | None = None
+) -> list[ContainerLog]:
     """The logs of all containers of a pod, or of the one with this name."""
     names = [name for name in log_containers(pod) if container in ("", name)]
-    return [Source(pod, name, Cursor(since, tail=tail is not None), tail) for name in names]
+    return [ContainerLog(pod, name, Cursor(since, tail=tail is not None), tail) for name in names]
 
 
 def has_finished(pod: PodRow, container: str) -> bool:
@@ -105,7 +107,7 @@ def has_finished(pod: PodRow, container: str) -> bool:
 
 
 async def history(
-    cluster: Cluster, log_sources: Sequence[Source], *, previous: bool = False, outages: Outages | None = None
+    cluster: Cluster, log_sources: Sequence[ContainerLog], *, previous: bool = False, outages: Outages | None = None
 ) -> AsyncGenerator[LogItem, None]:
     """The existing lines of all sources in order of time, limited to the last `tail` lines of each source.
 
@@ -126,7 +128,7 @@ async def history(
 
 
 async def read_chunks(
-    cluster: Cluster, source: Source, *, follow: bool, previous: bool = False
+    cluster: Cluster, source: ContainerLog, *, follow: bool, previous: bool = False
 ) -> AsyncIterator[list[LogLine]]:
     """The lines of a log from the cursor on, a list for each network read, until the API ends the stream.
 
@@ -156,12 +158,14 @@ def _status(pod: PodRow, container: str) -> ContainerStatus | None:
     return next((entry for entry in statuses if entry.name == container), None)
 
 
-def _is_readable(source: Source, previous: bool) -> bool:
+def _is_readable(source: ContainerLog, previous: bool) -> bool:
     run = run_of(source.pod, source.container)
     return run is not None and (bool(run.restarts) or not previous)
 
 
-async def _existing_lines(cluster: Cluster, source: Source, previous: bool, outages: Outages) -> AsyncIterator[LogItem]:
+async def _existing_lines(
+    cluster: Cluster, source: ContainerLog, previous: bool, outages: Outages
+) -> AsyncIterator[LogItem]:
     began = now()
     try:
         async for lines in read_chunks(cluster, source, follow=False, previous=previous):
@@ -181,13 +185,13 @@ async def _push(heads: list[tuple[int, int, LogItem]], number: int, stream: Asyn
         heapq.heappush(heads, (item.time if isinstance(item, LogLine) else 0, number, item))
 
 
-def _take_lines(source: Source, raws: Sequence[str]) -> list[LogLine]:
+def _take_lines(source: ContainerLog, raws: Sequence[str]) -> list[LogLine]:
     parsed = [source.cursor.take(raw) for raw in raws]
     pod, container, namespace = source.name, source.container, source.namespace
     return [LogLine(pod, container, *stamped, namespace) for stamped in parsed if stamped is not None]
 
 
-def _query(source: Source, follow: bool, previous: bool) -> list[tuple[str, str]]:
+def _query(source: ContainerLog, follow: bool, previous: bool) -> list[tuple[str, str]]:
     query = [("container", source.container), ("timestamps", "true")]
     if follow:
         query.append(("follow", "true"))

@@ -13,7 +13,7 @@ from core.api.tables import Column, Health, LiveRow, TableChanged, TableQuery, T
 from core.kube.client.decoding import TableRows
 from core.kube.client.selector_filter import selector_filter
 from core.kube.client.watch import Delta, Lost
-from core.kube.listings.listing import FLUSH_SECONDS, ClusterOpener, Listing, Source
+from core.kube.listings.listing import FLUSH_SECONDS, ClusterOpener, Listing, RowSource
 from core.kube.tables.kinds import (
     CLAIM,
     CONFIG_MAP,
@@ -76,11 +76,11 @@ class TreeListing(Listing):
         )
         self.shape = TableShape(self.kind, _COLUMNS, _health, tree=True)
 
-    def _open_sources(self) -> list[Source]:
+    def _open_sources(self) -> list[RowSource]:
         places = [(ref, name) for ref in self.query.clusters for name in self._namespaces()]
         return [self._source(kind, ref, name) for ref, name in places for kind in self._kinds]
 
-    def _source(self, kind: Kind, ref: ClusterRef, namespace: str) -> Source:
+    def _source(self, kind: Kind, ref: ClusterRef, namespace: str) -> RowSource:
         source = super()._source(kind, ref, namespace)
         typed = typed_kind(kind)
         if typed is not None and kind in _OWNED:
@@ -111,7 +111,7 @@ class TreeListing(Listing):
                 await asyncio.sleep(0)
         return rows
 
-    def _keep(self, source: Source, key: str, row: Any) -> None:
+    def _keep(self, source: RowSource, key: str, row: Any) -> None:
         linked = row if isinstance(row, Linked) else None
         live = LiveRow(key, source.state.cluster, source.kind, linked.row if linked else row, origin=source.origin)
         self._index.put(IndexedObject(live, linked.references, linked.labels) if linked else IndexedObject(live))
@@ -122,13 +122,13 @@ class TreeListing(Listing):
     def _reshape(self, form: TableRows) -> None:
         """The columns are the same for all kinds."""
 
-    def _synced(self, source: Source) -> None:
+    def _synced(self, source: RowSource) -> None:
         super()._synced(source)
         self._listed.add(_place(source))
         if isinstance(source.form, TableRows):
             self._shapes[source.kind.id] = server_shape(source.kind, source.form.columns)
 
-    def _apply(self, source: Source, delta: Delta[Any]) -> None:
+    def _apply(self, source: RowSource, delta: Delta[Any]) -> None:
         super()._apply(source, delta)
         if isinstance(delta, Lost) and delta.forbidden and source.kind in _RELATED:
             self._listed.discard(_place(source))
@@ -143,7 +143,7 @@ class TreeListing(Listing):
         return typed.shape if typed is not None else self._shapes.get(kind.id) or server_shape(kind, ())
 
 
-def _place(source: Source) -> tuple[ClusterRef, str, str]:
+def _place(source: RowSource) -> tuple[ClusterRef, str, str]:
     return source.state.cluster, source.kind.id, source.state.namespace
 
 

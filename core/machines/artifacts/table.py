@@ -24,7 +24,7 @@ ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64", "amd64": "amd64", "arm64
 
 
 @dataclass(frozen=True, slots=True)
-class Source:
+class ArtifactSource:
     """How an artifact is published; see versions.yaml."""
 
     url: str
@@ -42,7 +42,7 @@ class Release:
     name: str
     version: str
     arch: str
-    source: Source
+    source: ArtifactSource
     pin: str = ""
 
     @property
@@ -67,7 +67,7 @@ class Release:
     @property
     def bare(self) -> Release:
         """The program as a file of its own, if it is also published like that; else this release."""
-        return replace(self, source=Source(self.source.bare)) if self.source.bare else self
+        return replace(self, source=ArtifactSource(self.source.bare)) if self.source.bare else self
 
     @property
     def sums(self) -> str:
@@ -101,7 +101,7 @@ class VersionTable:
     """
 
     minors: Mapping[str, Mapping[str, str]]
-    sources: Mapping[str, Source]
+    sources: Mapping[str, ArtifactSource]
     pins: Mapping[tuple[str, str, str], str] = field(default_factory=dict)
     removals: Mapping[str, tuple[Removal, ...]] = field(default_factory=dict)
 
@@ -152,7 +152,7 @@ def parse_table(text: str, pins: Mapping[tuple[str, str, str], str] | None = Non
         for version, architectures in versions.items()
         for arch, digest in architectures.items()
     }
-    sources = {name: Source(**fields) for name, fields in document["artifacts"].items()}
+    sources = {name: ArtifactSource(**fields) for name, fields in document["artifacts"].items()}
     removals = {
         minor: tuple(Removal(**removal) for removal in entries)
         for minor, entries in document.get("removals", {}).items()

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from functools import lru_cache
 
-from core.model.schema.ssh_login import Login
+from core.model.schema.ssh_login import SshLogin
 from core.store.home import expand_path
 from core.support.errors import Refusal
 
@@ -19,7 +19,7 @@ class SshHost:
     user: str
 
 
-def resolve_login(declared: Login) -> SshHost:
+def resolve_login(declared: SshLogin) -> SshHost:
     """The address, port and user with which to log in to a declared machine.
 
     Raises:

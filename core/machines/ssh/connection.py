@@ -204,9 +204,9 @@ class Connection:
     async def upload(
         self, local: Path, remote: str, mode: int = 0o755, *, sha256: str = "", timeout: float = 600
     ) -> None:
-        """Copy a local file atomically when the line is free; `sha256` is computed if empty. Raises as `put` does."""
+        """Copy a local file atomically when the uplink is free; `sha256` is computed if empty. Raises as `put` does."""
         chunks = await asyncio.to_thread(encode_upload, local, remote, mode, sha256)
-        async with self.shared.line.turn(size := local.stat().st_size):
+        async with self.shared.uplink.turn(size := local.stat().st_size):
             meter = Meter(f"{self.name}: uploading {remote}", size)
             await self.run_file_operations(meter.counting(chunks), timeout=timeout)
 

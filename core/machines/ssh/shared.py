@@ -1,4 +1,4 @@
-"""What the connections of a run share: the operator's line, and what machines can get from each other."""
+"""What the connections of a run share: the uplink, and what machines can get from each other."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from functools import partial
 from core.support.deadlines import awaiting_turn
 
 _UPLOADS = 2
-"""Uploads at a time: one fills the line while the other begins or ends, and more would delay what is needed first."""
+"""Uploads at a time: one fills the uplink while the other begins or ends, and more would delay what is needed first."""
 
 
 @dataclass(eq=False, frozen=True, slots=True)
@@ -22,7 +22,7 @@ class _Waiting:
     turn: asyncio.Event = field(default_factory=asyncio.Event)
 
 
-class Line:
+class UploadQueue:
     """Gives uploads their turns, the lowest rank first, and `places` of them at a time."""
 
     def __init__(self, places: int = _UPLOADS) -> None:
@@ -31,7 +31,7 @@ class Line:
 
     @asynccontextmanager
     async def turn(self, size: int, rank: int = 0) -> AsyncGenerator[Callable[[], None], None]:
-        """Use the line for this many bytes; the wait for it counts against no deadline. Yields an early release."""
+        """Use the uplink for this many bytes; the wait for it counts against no deadline. Yields an early release."""
         upload = _Waiting(rank, size)
         self._uploads.append(upload)
         try:
@@ -48,7 +48,7 @@ class Line:
             self._admit()
 
     def describe_backlog(self) -> str:
-        """How much waits for the line, as the end of a sentence."""
+        """How much waits for the uplink, as the end of a sentence."""
         size = sum(upload.size for upload in self._waiting())
         return f"; {size / 1e6:.0f} MB more wait for the line" if size else ""
 
@@ -74,14 +74,14 @@ class Copies:
 class Peers:
     """Machines that may fetch programs from each other, with the addresses that they know each other by.
 
-    `copies` are by digest, and `sending` has the target of each machine that serves one now. `silent` machines failed
-    to serve, and `unreached` are those that each one could not connect to.
+    `copies` are by digest, and `sending` has the target of each machine that serves one now. `not_listening`
+    machines failed to serve, and `unreached` are those that each one could not connect to.
     """
 
     addresses: dict[str, str] = field(default_factory=dict)
     copies: defaultdict[str, Copies] = field(default_factory=lambda: defaultdict(Copies))
     sending: dict[str, str] = field(default_factory=dict)
-    silent: set[str] = field(default_factory=set)
+    not_listening: set[str] = field(default_factory=set)
     unreached: defaultdict[str, set[str]] = field(default_factory=lambda: defaultdict(set))
     changed: asyncio.Event = field(default_factory=asyncio.Event)
 
@@ -96,8 +96,8 @@ class Shared:
     """The state of all connections together; key exchanges and compression are limited, as they need processor time."""
 
     handshakes: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(10))
-    line: Line = field(default_factory=Line)
-    compression: Line = field(default_factory=lambda: Line(1))
+    uplink: UploadQueue = field(default_factory=UploadQueue)
+    compression: UploadQueue = field(default_factory=lambda: UploadQueue(1))
     groups: defaultdict[str, Peers] = field(default_factory=lambda: defaultdict(Peers))
 
     def peers_of(self, machine: str) -> Peers | None:

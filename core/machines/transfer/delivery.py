@@ -27,15 +27,15 @@ _MOST_FETCHES = 2
 """Fetches of one machine at a time; they share its SSH sessions with its other steps."""
 
 _PROBLEMS: dict[Outcome, str] = {
-    "silent": "{source} cannot offer {path}",
+    "no-listener": "{source} cannot offer {path}",
     "unreached": f"cannot reach {{source}} on port {PORT} to fetch programs",
-    "spoiled": "the copy of {path} from {source} is incomplete or not the operator's, and was discarded",
+    "bad-checksum": "the copy of {path} from {source} is incomplete or not the operator's, and was discarded",
 }
 
 
 @dataclass(frozen=True, slots=True)
 class Delivery:
-    """One program on its way to one machine; `rank` is its place in the queue for the operator's line."""
+    """One program on its way to one machine; `rank` is its place in the queue for the uplink."""
 
     connection: Connection
     peers: Peers
@@ -55,7 +55,7 @@ class Delivery:
 
     def _sources(self) -> list[str]:
         unreached = self.peers.unreached[self.connection.name]
-        useless = {self.connection.name, *unreached, *self.peers.silent}
+        useless = {self.connection.name, *unreached, *self.peers.not_listening}
         return [name for name in self._copies.paths if name not in useless and len(unreached) < _MOST_UNREACHED]
 
     async def _upload_if_needed(self) -> bool:
@@ -72,7 +72,7 @@ class Delivery:
     async def _survey(self) -> None:
         """Find the peers that have the program from an earlier run."""
         if not self._copies.is_surveyed:
-            others = self.peers.addresses.keys() - self.peers.silent - {self.connection.name}
+            others = self.peers.addresses.keys() - self.peers.not_listening - {self.connection.name}
             await asyncio.gather(*map(self._ask, sorted(others)))
             self._copies.is_surveyed = True
 
@@ -114,18 +114,18 @@ class Delivery:
             connection = await self.connection.peer(source)
         except Trouble:
             # It was removed since.
-            return "silent"
+            return "no-listener"
         return await fetch(End(connection, addresses[source], path), target, self.program)
 
     def _note(self, source: str, outcome: Outcome) -> None:
         match outcome:
             case "fetched":
                 return self._arrived(f"fetched {self.program.path} from {source} ({self.program.size / 1e6:.0f} MB)")
-            case "silent":
-                self.peers.silent.add(source)
+            case "no-listener":
+                self.peers.not_listening.add(source)
             case "unreached":
                 self.peers.unreached[self.connection.name].add(source)
-            case "spoiled":
+            case "bad-checksum":
                 del self._copies.paths[source]
         problem = _PROBLEMS[outcome].format(source=source, path=self.program.path)
         return self.report(f"{self.connection.name}: {problem}; trying another source", "warning")

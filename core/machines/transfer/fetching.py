@@ -1,4 +1,4 @@
-"""Copies a program from one machine to another, without the operator's line.
+"""Copies a program from one machine to another, without the uplink: the connection of the operator's computer.
 
 The source listens only for the duration of one copy, serves one file to one address, and reads nothing from it. It
 stops with its SSH session, so a killed run leaves no listener. There is no credential: programs are public, and the
@@ -32,7 +32,7 @@ PORT = 10271
 _OFFER_TIMEOUT = 30
 _FETCH_TIMEOUT = 120
 
-Outcome = Literal["fetched", "silent", "unreached", "spoiled"]
+Outcome = Literal["fetched", "no-listener", "unreached", "bad-checksum"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,11 +53,11 @@ async def fetch(source: End, target: End, program: Program) -> Outcome:
     """
     async with aclosing(source.connection.stream(offer_command(source.path, source.address, target.address))) as log:
         if not await _listens(log):
-            return "silent"
+            return "no-listener"
         output = await _receive(source, target, program)
     if marked_paths(output, "unreached"):
         return "unreached"
-    return "spoiled" if marked_paths(output, "missing") else "fetched"
+    return "bad-checksum" if marked_paths(output, "missing") else "fetched"
 
 
 def offer_command(path: str, address: str, client: str) -> str:

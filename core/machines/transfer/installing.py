@@ -29,8 +29,8 @@ _RANKS = {
     **dict.fromkeys(("kube-controller-manager", "kube-scheduler"), 5),
 }
 _OTHERS = 2
-"""The order of artifacts on the line. What has more to do after its arrival goes first: etcd's bootstrap, the runtime's
-pulls, the API server's start, the kubelet's copies and the pod network's start then overlap with the rest.
+"""The order of uploads. What has more to do after its arrival goes first: etcd's bootstrap, the runtime's pulls, the
+API server's start, the kubelet's copies and the pod network's start then overlap with the rest.
 """
 
 

@@ -1,4 +1,4 @@
-"""Sends a program over the operator's line."""
+"""Sends a program over the uplink."""
 
 from __future__ import annotations
 
@@ -18,21 +18,21 @@ UPLOAD_TIMEOUT = 200
 
 
 async def upload(connection: Connection, program: Program, cache: Path, rank: int) -> int:
-    """Upload a program when it is its rank's turn; returns the bytes that crossed the line."""
+    """Upload a program when it is its rank's turn; returns the bytes that crossed the uplink."""
     file = await _smallest(connection, cache, program, rank)
     try:
         return await _send(connection, program, file, rank)
     except WrongChecksum:
         if file == program.local:
             raise
-    # The compressed copy is spoiled.
+    # The compressed copy is corrupt.
     file.unlink(missing_ok=True)
     return await _send(connection, program, await _smallest(connection, cache, program, rank), rank)
 
 
 async def _smallest(connection: Connection, cache: Path, program: Program, rank: int) -> Path:
     try:
-        # One after another, so that the line starts early, and with what is needed first.
+        # One after another, so that the uplink starts early, and with what is needed first.
         async with connection.shared.compression.turn(program.size, rank):
             return await compressed(cache, program)
     except OSError:
@@ -42,15 +42,15 @@ async def _smallest(connection: Connection, cache: Path, program: Program, rank:
 
 async def _send(connection: Connection, program: Program, file: Path, rank: int) -> int:
     chunks = encode_upload(file, program.path, PROGRAM_MODE, program.sha256, packed=file != program.local)
-    line, size, carrier = connection.shared.line, file.stat().st_size, await _carrier(connection)
-    async with line.turn(size, rank) as release:
-        meter = Meter(f"{connection.name}: uploading {program.path}", size, remark=line.describe_backlog)
+    uplink, size, carrier = connection.shared.uplink, file.stat().st_size, await _carrier(connection)
+    async with uplink.turn(size, rank) as release:
+        meter = Meter(f"{connection.name}: uploading {program.path}", size, remark=uplink.describe_backlog)
         await carrier.run_file_operations(_then(meter.counting(chunks), release), timeout=UPLOAD_TIMEOUT)
     return size
 
 
 def _then(chunks: Iterable[bytes], release: Callable[[], None]) -> Iterator[bytes]:
-    """Free the line after the last chunk, so that it is not idle while the machine verifies and syncs the file."""
+    """Free the uplink after the last chunk, so that it is not idle while the machine verifies and syncs the file."""
     yield from chunks
     release()
 

@@ -16,7 +16,7 @@ from core.model.contradiction import Contradiction
 from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.declaration import Declaration
 from core.model.schema.docker_host import DockerStandaloneHost
-from core.model.schema.ssh_login import Login
+from core.model.schema.ssh_login import SshLogin
 from core.model.schema.strings import is_address
 
 _NUMERIC = re.compile(r"(.*\.)?([0-9]+|0x[0-9a-f]*)", re.IGNORECASE)
@@ -42,7 +42,7 @@ def _hosts(declaration: Declaration) -> Iterator[tuple[Path, str]]:
             yield (*base_path, "mirror"), urlsplit(component.registry.mirror or "").hostname or ""
 
 
-def _host_of(login: Login) -> str:
+def _host_of(login: SshLogin) -> str:
     """The address for SSH, or "" for a host of ~/.ssh/config, whose name may be any text."""
     return "" if login.ssh_config else login.address
 

@@ -20,7 +20,7 @@ def root_unless_configured(fields: dict[str, Any]) -> str | None:
     return None if fields.get("ssh_config") else "root"
 
 
-class Login(Declared):
+class SshLogin(Declared):
     """An SSH login with a pinned host key.
 
     The private key is in `key_file`, decrypted with `passphrase`, or comes from the SSH `agent`. With `ssh_config` the
@@ -55,7 +55,7 @@ class Login(Declared):
         return self.address
 
 
-def login_contradictions(login: Login, base_path: Path) -> Iterator[Contradiction]:
+def login_contradictions(login: SshLogin, base_path: Path) -> Iterator[Contradiction]:
     """Find a missing login key."""
     if login.key_file is None and not (login.agent or login.ssh_config):
         allowed = "the path of the private key for the login, or `agent: true` if the SSH agent has it"

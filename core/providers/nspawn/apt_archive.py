@@ -21,7 +21,7 @@ _SETTINGS = ("Acquire::http::", "Acquire::https::", "Acquire::Check-Valid-Until"
 
 
 @dataclass(frozen=True, slots=True)
-class Source:
+class AptSource:
     """One line of a source list: `deb uri release component…`."""
 
     uri: str
@@ -38,7 +38,7 @@ class Archive:
 
     mirror: str
     suite: str
-    sources: tuple[Source, ...]
+    sources: tuple[AptSource, ...]
     settings: str
     proxy: str = ""
 
@@ -54,7 +54,7 @@ async def read() -> Archive:
     return select_archive(parse_sources(listed.stdout), dumped.stdout)
 
 
-def parse_sources(text: str) -> tuple[Source, ...]:
+def parse_sources(text: str) -> tuple[AptSource, ...]:
     """Parse lines of `uri release component` and group them by URI and release."""
     grouped: dict[tuple[str, str], list[str]] = {}
     for line in text.splitlines():
@@ -62,11 +62,11 @@ def parse_sources(text: str) -> tuple[Source, ...]:
         if len(words) == 3 and urlsplit(words[0]).scheme in _FETCHED:
             grouped.setdefault((words[0], words[1]), []).append(words[2])
     return tuple(
-        Source(uri, release, tuple(dict.fromkeys(components))) for (uri, release), components in grouped.items()
+        AptSource(uri, release, tuple(dict.fromkeys(components))) for (uri, release), components in grouped.items()
     )
 
 
-def select_archive(listed: tuple[Source, ...], apt_settings: str) -> Archive:
+def select_archive(listed: tuple[AptSource, ...], apt_settings: str) -> Archive:
     """Select the suite's sources from those of this host.
 
     Raises:

@@ -17,7 +17,7 @@ from core.providers.openstack.addons.claim_volumes import ClaimVolumes
 from core.providers.openstack.addons.leftovers import ClusterLeftovers
 from core.providers.openstack.addons.services import ClusterServices
 from core.providers.openstack.client.calls import Calls
-from core.providers.openstack.client.login import Login
+from core.providers.openstack.client.login import CloudLogin
 from core.providers.openstack.compute import server_creation
 from core.providers.openstack.compute.boot_volumes import Volumes
 from core.providers.openstack.compute.infrastructure import InfrastructureManager, Placement
@@ -73,7 +73,7 @@ class OpenStackCloud:
     def __init__(self, marks: Marks, provider: OpenStack, calls: Calls | None = None) -> None:
         self._marks = marks
         self._provider = provider
-        self._calls = calls or Calls(Login(provider.cloud, provider.region, provider.project))
+        self._calls = calls or Calls(CloudLogin(provider.cloud, provider.region, provider.project))
         self._creator = creator = Creator(self._calls, marks)
         self._networks = Networks(self._calls, creator, marks, provider)
         self._groups = SecurityGroups(self._calls, creator, marks, provider)

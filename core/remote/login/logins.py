@@ -18,7 +18,7 @@ from core.cluster.spec.trusted_authorities import read_authorities
 from core.remote.login.flows import Provider
 from core.remote.login.renewal import login_of, renewed
 from core.remote.login.requests import TIMEOUT, Untrusted, call, connection_error
-from core.remote.login.stored import Login, Server, read_login, require_login, write_login
+from core.remote.login.stored import Server, ServerLogin, read_login, require_login, write_login
 from core.store.home import LOGIN, prepare
 from core.support.errors import Refusal, Trouble
 
@@ -50,7 +50,7 @@ class Logins:
         finally:
             (self._home / LOGIN).unlink(missing_ok=True)
 
-    def _end(self, login: Login | None) -> str:
+    def _end(self, login: ServerLogin | None) -> str:
         if login is None:
             return "there is no login"
         with suppress(LoginRequired):
@@ -116,15 +116,15 @@ def _certificate_of(url: str) -> bytes:
         raise connection_error(Server(url), error) from None
 
 
-def _with_token(server: Server, token: str) -> Login:
+def _with_token(server: Server, token: str) -> ServerLogin:
     if not token.isascii() or not token.isprintable():
         raise Refusal("this is not a token: it has more than one line, or characters that none has")
     if token.startswith(TOKEN_PREFIX):
-        return Login(server, token)
+        return ServerLogin(server, token)
     return login_of(server, call(server, "POST", "/login", body={"id_token": token}), "")
 
 
-def _at_provider(server: Server, request: LoginRequest, tell: Callable[[str], None]) -> Login:
+def _at_provider(server: Server, request: LoginRequest, tell: Callable[[str], None]) -> ServerLogin:
     if (options := call(server, "GET", "/login")["provider"]) is None:
         raise TokenNeeded("the server has no identity provider", where=server.url, fix="log in with a token")
     provider = Provider(options)

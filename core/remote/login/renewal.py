@@ -9,16 +9,16 @@ from pathlib import Path
 from typing import Any
 
 from core.remote.login.requests import call
-from core.remote.login.stored import Login, Server, read_login, write_login
+from core.remote.login.stored import Server, ServerLogin, read_login, write_login
 from core.store.home import LOGIN
 from core.support.errors import Refusal, Trouble
 
 
-def is_due(login: Login) -> bool:
+def is_due(login: ServerLogin) -> bool:
     return bool(login.refresh_token) and time.time() >= login.renew
 
 
-def renewed(home: Path, login: Login) -> Login:
+def renewed(home: Path, login: ServerLogin) -> ServerLogin:
     """The login, renewed if half of its time is over. While it is still valid, a failure only postpones that.
 
     Raises:
@@ -31,11 +31,11 @@ def renewed(home: Path, login: Login) -> Login:
         fcntl.flock(lock, fcntl.LOCK_EX)
         stored = read_login(home)
         if stored is None or stored.token != login.token:
-            return Login(login.server, login.token)
+            return ServerLogin(login.server, login.token)
         return _renew(home, stored) if is_due(stored) else stored
 
 
-def _renew(home: Path, login: Login) -> Login:
+def _renew(home: Path, login: ServerLogin) -> ServerLogin:
     from core.remote.login.flows import Provider
 
     try:
@@ -54,7 +54,7 @@ def _renew(home: Path, login: Login) -> Login:
     return login
 
 
-def login_of(server: Server, issued: Any, refresh_token: str) -> Login:
+def login_of(server: Server, issued: Any, refresh_token: str) -> ServerLogin:
     """The login for the JSON of an `IssuedToken`."""
     now, expires = time.time(), issued["token"]["identity"]["expires"]
-    return Login(server, issued["secret"], refresh_token, (now + expires) / 2, expires)
+    return ServerLogin(server, issued["secret"], refresh_token, (now + expires) / 2, expires)

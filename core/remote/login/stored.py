@@ -28,7 +28,7 @@ class Server:
 
 
 @dataclass(frozen=True, slots=True)
-class Login:
+class ServerLogin:
     """A token of a server. With a provider's `refresh_token`, it is renewed from the time `renew` on.
 
     `expires` is 0 for a token from an administrator, which is not the home's own to end.
@@ -41,25 +41,25 @@ class Login:
     expires: float = 0.0
 
 
-def read_login(home: Path) -> Login | None:
+def read_login(home: Path) -> ServerLogin | None:
     """None without a login. Raises `Trouble` if its file is damaged."""
     if (content := read_private(home / LOGIN)) is None:
         return None
     try:
         fields = json.loads(content)
-        return Login(**fields | {"server": Server(**fields["server"])})
+        return ServerLogin(**fields | {"server": Server(**fields["server"])})
     except (ValueError, KeyError, TypeError):
         raise Trouble(
             "the login cannot be read", where=str(home / LOGIN), fix="`gondolier logout`, then log in"
         ) from None
 
 
-def require_login(home: Path) -> Login:
+def require_login(home: Path) -> ServerLogin:
     """Raises `Refusal` without one."""
     if (login := read_login(home)) is None:
         raise Refusal("this needs a server, and the home is not logged in to one", fix="`gondolier login URL`")
     return login
 
 
-def write_login(home: Path, login: Login) -> None:
+def write_login(home: Path, login: ServerLogin) -> None:
     write_private(home / LOGIN, json.dumps(asdict(login), indent=2).encode())

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Annotated, Literal
 
-from fastapi import APIRouter, Path, Query
+from fastapi import APIRouter, Body, Path, Query
 from pydantic import BaseModel, Field
 
 from core.actions import ACTIONS, Action
@@ -19,7 +19,7 @@ from core.model.schema.machine_names import machines
 from core.server.access.callers import Caller
 from core.server.routes.bodies import Acceptance, Count, Word
 from core.server.routes.plans import ComponentAction
-from core.server.routes.visits import Member, Queue, Viewer
+from core.server.routes.requests import Member, Queue, Viewer
 from core.server.service import Service
 from core.support.errors import Refusal, Trouble
 from core.support.periods import parse_period
@@ -65,9 +65,9 @@ class Reaction:
 
 
 @router.get("/environments/{environment}/actions")
-async def list_actions(visit: Viewer) -> list[Offer]:
+async def list_actions(request: Viewer) -> list[Offer]:
     """Every action on every component, pool and machine, with the reason why it is not possible now."""
-    return await visit.call(_offers, visit.caller, visit.name)
+    return await request.call(_offers, request.caller, request.name)
 
 
 def _offers(service: Service, caller: Caller, environment: str) -> list[Offer]:
@@ -112,18 +112,22 @@ def _target(component: str, part: str) -> str:
     return f"{component}/{part}" if part else component
 
 
+# The title, which is otherwise the parameter's name, is part of the released description of the API.
+_OptionalBody = Annotated[ActionRequest | None, Body(title="Request")]
+
+
 @router.post("/environments/{environment}/components/{component}/actions/{action}", status_code=202)
 async def start_action(
-    visit: Member, queue: Queue, component: Component, action: ComponentAction, request: ActionRequest | None = None
+    request: Member, queue: Queue, component: Component, action: ComponentAction, body: _OptionalBody = None
 ) -> Task:
     """Queue an action."""
-    request = request or ActionRequest()
-    return await queue.submit(visit, request.order(Work(action=action, target=_target(component, request.part))))
+    body = body or ActionRequest()
+    return await queue.submit(request, body.order(Work(action=action, target=_target(component, body.part))))
 
 
 @router.put("/environments/{environment}/components/{component}/counts/{counted}", status_code=202)
 async def set_count(
-    visit: Member,
+    request: Member,
     queue: Queue,
     component: Component,
     counted: Literal["workers", "gateways", "replicas"],
@@ -131,12 +135,12 @@ async def set_count(
 ) -> Task:
     """Queue a scaling to a count, in one run; a file that has not changed this count does not undo it."""
     work = Work(action=f"set-{counted}", target=_target(component, new.pool), count=new.count)
-    return await queue.submit(visit, new.order(work))
+    return await queue.submit(request, new.order(work))
 
 
 @router.post("/environments/{environment}/components/{component}/actions/{action}/alerts")
 async def receive_alert(
-    visit: Member,
+    request: Member,
     queue: Queue,
     notification: Notification,
     *,
@@ -150,12 +154,12 @@ async def receive_alert(
     It never accepts a loss. What is not possible now gets status 200, because Alertmanager would only repeat it.
     """
     work = Work(action=action, target=_target(component, part))
-    visit.caller.require(action, visit.name, work.target)
+    request.caller.require(action, request.name, work.target)
     if (seconds := parse_period(cool_down)) is None:
         raise InvalidRequest(f"cool_down {cool_down!r}: write 90s, 10m or 1h")
     if notification.status != "firing":
         return Reaction(reason="the alert is resolved")
     try:
-        return Reaction(await queue.submit(visit, Order(work=work, by_alert=True), seconds))
+        return Reaction(await queue.submit(request, Order(work=work, by_alert=True), seconds))
     except Refusal as refusal:
         return Reaction(reason=str(refusal))

@@ -20,7 +20,7 @@ from core.model.schema.guardrails import Guardrails
 from core.server.access.callers import Caller
 from core.server.metrics import Metrics
 from core.server.routes.bodies import Body
-from core.server.routes.visits import Anybody, Member, Viewer
+from core.server.routes.requests import Anybody, Member, Viewer
 from core.server.service import Service
 from core.server.web.events import EventStream, described, event
 
@@ -45,9 +45,9 @@ class ReadOnly(Body):
 
 
 @router.get("/overview")
-async def get_overview(visit: Anybody) -> Overview:
+async def get_overview(request: Anybody) -> Overview:
     """The names of the environments, with what guards them; this is much quicker than their list."""
-    return await visit.call(_overview, visit.caller)
+    return await request.call(_overview, request.caller)
 
 
 def _overview(service: Service, caller: Caller) -> Overview:
@@ -57,9 +57,9 @@ def _overview(service: Service, caller: Caller) -> Overview:
 
 
 @router.get("/environments")
-async def list_environments(visit: Anybody) -> list[EnvironmentStatus]:
+async def list_environments(request: Anybody) -> list[EnvironmentStatus]:
     """The environments that the caller may view, from the database alone."""
-    return await visit.call(_statuses, visit.caller)
+    return await request.call(_statuses, request.caller)
 
 
 def _statuses(service: Service, caller: Caller) -> list[EnvironmentStatus]:
@@ -68,59 +68,59 @@ def _statuses(service: Service, caller: Caller) -> list[EnvironmentStatus]:
 
 
 @router.get("/statuses", **described("`status` with an EnvironmentStatus"))
-async def follow_statuses(visit: Anybody) -> Response:
+async def follow_statuses(request: Anybody) -> Response:
     """The live status of each environment that the caller may view, and a new one after each change."""
 
     async def events() -> AsyncGenerator[bytes]:
-        async with aclosing(visit.parts.statuses.follow(visit.caller)) as statuses:
+        async with aclosing(request.parts.statuses.follow(request.caller)) as statuses:
             async for status in statuses:
                 yield event("status", status)
 
-    return EventStream(visit.parts.streams, visit.caller, None, events())
+    return EventStream(request.parts.streams, request.caller, None, events())
 
 
 @router.post("/statuses/refresh")
-async def refresh_statuses(visit: Anybody) -> Message:
+async def refresh_statuses(request: Anybody) -> Message:
     """Ask the machines again now, for all that follow the statuses."""
-    visit.parts.statuses.refresh()
+    request.parts.statuses.refresh()
     return Message("the statuses are read again")
 
 
 @router.get("/environments/{environment}")
-async def get_environment(visit: Viewer) -> EnvironmentStatus:
+async def get_environment(request: Viewer) -> EnvironmentStatus:
     """An environment from the database alone."""
-    return await visit.backend.environments.get(visit.name)
+    return await request.backend.environments.get(request.name)
 
 
 @router.get("/environments/{environment}/status")
-async def get_status(visit: Viewer) -> EnvironmentStatus:
+async def get_status(request: Viewer) -> EnvironmentStatus:
     """An environment with live facts from its machines and clusters."""
-    return await visit.backend.environments.status(visit.name)
+    return await request.backend.environments.status(request.name)
 
 
 @router.get("/environments/{environment}/records")
-async def get_recorded_machines(visit: Viewer) -> EnvironmentStatus:
+async def get_recorded_machines(request: Viewer) -> EnvironmentStatus:
     """Its state and its recorded machines alone, which is all that the check before a live action needs."""
-    return await visit.backend.guards.status(visit.name)
+    return await request.backend.guards.status(request.name)
 
 
 @router.get("/environments/{environment}/endpoints")
-async def list_endpoints(visit: Viewer) -> list[EndpointStatus]:
+async def list_endpoints(request: Viewer) -> list[EndpointStatus]:
     """The addresses of its applications."""
-    return await visit.backend.environments.endpoints(visit.name)
+    return await request.backend.environments.endpoints(request.name)
 
 
 @router.put("/environments/{environment}/read-only")
-async def set_read_only(visit: Member, switch: ReadOnly) -> Message:
+async def set_read_only(request: Member, switch: ReadOnly) -> Message:
     """Make it read-only for tasks and for the proxy, or writable again."""
-    visit.caller.require("read-only", visit.name)
-    await visit.backend.guards.set_read_only(visit.name, switch.on)
-    return Message(f"environment {visit.name} is {'read-only' if switch.on else 'writable'}")
+    request.caller.require("read-only", request.name)
+    await request.backend.guards.set_read_only(request.name, switch.on)
+    return Message(f"environment {request.name} is {'read-only' if switch.on else 'writable'}")
 
 
 @router.get("/journal")
 async def find_journal_entries(
-    visit: Anybody,
+    request: Anybody,
     *,
     environment: _Text = "",
     cluster: _Text = "",
@@ -132,26 +132,28 @@ async def find_journal_entries(
 ) -> list[JournalEntry]:
     """Who did what in the environments that the caller may view, newest first; an administrator sees logins, too."""
     query = JournalQuery(environment, cluster, action, result, text, since, most)
-    places = [environment] if environment else await visit.service.call(visit.service.store.operations.environments)
-    if visit.caller.identity.administrator:
+    places = [environment] if environment else await request.service.call(request.service.store.operations.environments)
+    if request.caller.identity.administrator:
         places = [environment]
     else:
-        places = [place for place in places if place and not place.startswith("@") and visit.caller.may("view", place)]
+        places = [
+            place for place in places if place and not place.startswith("@") and request.caller.may("view", place)
+        ]
     entries = [
-        entry for place in places for entry in await visit.backend.journal.find(replace(query, environment=place))
+        entry for place in places for entry in await request.backend.journal.find(replace(query, environment=place))
     ]
     return sorted(entries, key=lambda entry: -entry.id)[:most]
 
 
 @router.get("/versions")
-async def list_cluster_versions(visit: Anybody) -> list[ClusterVersions]:
+async def list_cluster_versions(request: Anybody) -> list[ClusterVersions]:
     """What each cluster has installed, and what its next deployment would install."""
-    known = await visit.backend.versions.known()
-    return [cluster for cluster in known.clusters if visit.caller.may("view", cluster.environment)]
+    known = await request.backend.versions.known()
+    return [cluster for cluster in known.clusters if request.caller.may("view", cluster.environment)]
 
 
 @monitoring.get("/metrics", response_class=Response, responses={200: {"content": {"text/plain": {}}}})
-async def get_metrics(visit: Anybody) -> Response:
+async def get_metrics(request: Anybody) -> Response:
     """Metrics for Prometheus, of the server and of the environments that the caller may view."""
-    metrics = Metrics(visit.service, visit.caller, len(visit.parts.streams), visit.parts.backups.written)
-    return Response(await visit.service.call(metrics.text), media_type="text/plain; version=0.0.4")
+    metrics = Metrics(request.service, request.caller, len(request.parts.streams), request.parts.backups.written)
+    return Response(await request.service.call(metrics.text), media_type="text/plain; version=0.0.4")

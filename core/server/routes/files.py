@@ -22,8 +22,16 @@ from core.environment.trash.discarding import snapshots_of
 from core.model.base import Boolean
 from core.server.access.callers import Caller
 from core.server.routes.bodies import Acceptance, Body, Passphrase, Secrets, Word
+from core.server.routes.requests import (
+    Anybody,
+    EnvironmentRequest,
+    MaybeNewEnvironment,
+    Member,
+    NamedRequest,
+    Number,
+    Queue,
+)
 from core.server.routes.tasks import find_task
-from core.server.routes.visits import Anybody, EnvironmentVisit, Member, NamedVisit, Number, Queue, Stranger
 from core.server.service import Service
 from core.server.state.tasks import TaskRecord
 from core.server.tasks import plans
@@ -81,47 +89,47 @@ class Restore(Acceptance):
 
 
 @router.post("/uploads", status_code=201, openapi_extra={"requestBody": {"content": _BINARY}})
-async def upload_file(visit: Anybody, request: Request) -> Uploaded:
+async def upload_file(request: Anybody, http_request: Request) -> Uploaded:
     """Send an export, a backup or a snapshot."""
-    visit.caller.require_administrator("bring a file with keys to the server")
-    directory, digest = private_directory(visit.service.state.directory / UPLOADS), hashlib.sha256()
+    request.caller.require_administrator("bring a file with keys to the server")
+    directory, digest = private_directory(request.service.state.directory / UPLOADS), hashlib.sha256()
     with scratch_directory(directory) as scratch:
         with (scratch / "file").open("wb") as file:
-            async for chunk in request.stream():
+            async for chunk in http_request.stream():
                 digest.update(chunk)
-                await visit.service.call(file.write, chunk)
+                await request.service.call(file.write, chunk)
         (scratch / "file").replace(directory / digest.hexdigest())
     return Uploaded(digest.hexdigest())
 
 
 @router.post("/environments/{environment}/exports", status_code=202)
-async def export(visit: Member, queue: Queue, export: Export) -> Task:
+async def export(request: Member, queue: Queue, export: Export) -> Task:
     """Queue the writing of a file, which its owner then downloads; a hand-over also makes the environment read-only."""
-    visit.caller.require("export", visit.name)
-    if export.kind == orders.HAND_OVER and plans.asks_approval(visit.service, visit.record):
-        visit.caller.require_administrator("move an environment whose losses need approval")
+    request.caller.require("export", request.name)
+    if export.kind == orders.HAND_OVER and plans.asks_approval(request.service, request.record):
+        request.caller.require_administrator("move an environment whose losses need approval")
     work = Work(action=export.kind, target=export.component, volumes=export.volumes)
-    return await queue.submit(visit, Order(work=work, passphrase=_sealed(visit, export.passphrase)))
+    return await queue.submit(request, Order(work=work, passphrase=_sealed(request, export.passphrase)))
 
 
 @router.get(
     "/environments/{environment}/tasks/{task}/file", response_class=FileResponse, responses={200: {"content": _BINARY}}
 )
-async def download_file(visit: Member, task: Number) -> FileResponse:
+async def download_file(request: Member, task: Number) -> FileResponse:
     """The file that the caller's task has written; it can be downloaded once."""
-    visit.caller.require("export", visit.name)
-    record, file = await find_task(visit, task), task_directory(visit.service, task) / OUTPUT
-    if (record.task.owner, record.task.state) != (visit.caller.name, "succeeded") or not file.is_file():
+    request.caller.require("export", request.name)
+    record, file = await find_task(request, task), task_directory(request.service, task) / OUTPUT
+    if (record.task.owner, record.task.state) != (request.caller.name, "succeeded") or not file.is_file():
         raise NotFound(f"task {task} has no file for you")
     removal = BackgroundTask(file.unlink, missing_ok=True)
     return FileResponse(file, media_type="application/octet-stream", background=removal)
 
 
 @router.post("/environments/{environment}/tasks/{task}/release")
-async def release_environment(visit: Member, task: Number) -> Message:
+async def release_environment(request: Member, task: Number) -> Message:
     """Forget an environment whose hand-over another home has imported; its keys go to the trash."""
-    visit.caller.require("export", visit.name)
-    entry = await visit.call(_release, visit.caller, await find_task(visit, task))
+    request.caller.require("export", request.name)
+    entry = await request.call(_release, request.caller, await find_task(request, task))
     return Message(f"the server's trash keeps its keys for 30 days, until `gondolier trash empty {entry}`")
 
 
@@ -141,15 +149,17 @@ def _release(service: Service, caller: Caller, record: TaskRecord) -> str:
 
 
 @router.post("/environments/{environment}/import", status_code=202)
-async def import_environment(visit: Stranger, queue: Queue, moved: Import) -> Task:
+async def import_environment(request: MaybeNewEnvironment, queue: Queue, moved: Import) -> Task:
     """Queue the import of an environment, which marks its machines as the server's."""
-    visit.caller.require_administrator("bring a file with keys to the server")
-    if task := await queue.repeated(visit):
+    request.caller.require_administrator("bring a file with keys to the server")
+    if task := await queue.repeated(request):
         return task
-    work = Work(action=orders.IMPORT, file=_uploaded(visit, moved.upload))
-    origin = await visit.call(_origin, visit.name, work.file)
-    await visit.call(store_secrets, visit.caller, visit.name, origin, moved.secrets)
-    return await queue.submit(visit, Order(work=work, passphrase=_sealed(visit, moved.passphrase), author=moved.author))
+    work = Work(action=orders.IMPORT, file=_uploaded(request, moved.upload))
+    origin = await request.call(_origin, request.name, work.file)
+    await request.call(store_secrets, request.caller, request.name, origin, moved.secrets)
+    return await queue.submit(
+        request, Order(work=work, passphrase=_sealed(request, moved.passphrase), author=moved.author)
+    )
 
 
 def _origin(service: Service, environment: str, file: str) -> str:
@@ -164,45 +174,45 @@ def _origin(service: Service, environment: str, file: str) -> str:
 
 
 @router.get("/environments/{environment}/snapshots")
-async def list_snapshots(visit: Member) -> list[str]:
+async def list_snapshots(request: Member) -> list[str]:
     """The names of the snapshots of etcd that the server keeps."""
-    visit.caller.require("restore", visit.name)
-    return sorted(path.name for path in snapshots_of(visit.service.store, visit.name).glob("*") if cluster_of(path))
+    request.caller.require("restore", request.name)
+    return sorted(path.name for path in snapshots_of(request.service.store, request.name).glob("*") if cluster_of(path))
 
 
 @router.post("/environments/{environment}/restore/consequences")
-async def describe_restore(visit: Member, restore: Restore) -> list[str]:
+async def describe_restore(request: Member, restore: Restore) -> list[str]:
     """What a restore would do, in sentences."""
-    work = await _restoring(visit, restore)
-    point = await restore_point(visit.service, visit.backend, visit.name, work, restore.passphrase)
-    return await visit.backend.restores.describe_restore(point, restore.accept_losses, roll_back=restore.roll_back)
+    work = await _restoring(request, restore)
+    point = await restore_point(request.service, request.backend, request.name, work, restore.passphrase)
+    return await request.backend.restores.describe_restore(point, restore.accept_losses, roll_back=restore.roll_back)
 
 
 @router.post("/environments/{environment}/restore", status_code=202)
-async def restore_environment(visit: Member, queue: Queue, restore: Restore) -> Task:
+async def restore_environment(request: Member, queue: Queue, restore: Restore) -> Task:
     """Queue a restore; unless the environment is protected, this accepts what that loses."""
-    order = restore.order(await _restoring(visit, restore))
-    return await queue.submit(visit, replace(order, passphrase=_sealed(visit, restore.passphrase)))
+    order = restore.order(await _restoring(request, restore))
+    return await queue.submit(request, replace(order, passphrase=_sealed(request, restore.passphrase)))
 
 
-async def _restoring(visit: EnvironmentVisit, restore: Restore) -> Work:
-    names = await list_snapshots(visit)
+async def _restoring(request: EnvironmentRequest, restore: Restore) -> Work:
+    names = await list_snapshots(request)
     if restore.upload is None and restore.snapshot not in names:
         raise NotFound(
             f"there is no snapshot {restore.snapshot}", fix=name_advice(restore.snapshot, names[::-1], "the server has")
         )
-    file = _uploaded(visit, restore.upload) if restore.upload else f"snapshots/{visit.name}/{restore.snapshot}"
+    file = _uploaded(request, restore.upload) if restore.upload else f"snapshots/{request.name}/{restore.snapshot}"
     work = Work(action=orders.RESTORE, file=file, volumes=restore.volumes, roll_back=restore.roll_back)
-    require_permission(visit.caller, visit.name, work)
+    require_permission(request.caller, request.name, work)
     return work
 
 
-def _uploaded(visit: NamedVisit, upload: str) -> str:
+def _uploaded(request: NamedRequest, upload: str) -> str:
     """The path of an upload in the home."""
-    if not (file := visit.service.state.directory / UPLOADS / upload).is_file():
+    if not (file := request.service.state.directory / UPLOADS / upload).is_file():
         raise NotFound("there is no such upload", fix="send the file again")
-    return file.relative_to(visit.service.home).as_posix()
+    return file.relative_to(request.service.home).as_posix()
 
 
-def _sealed(visit: NamedVisit, passphrase: str) -> bytes:
-    return visit.service.state.secrets.seal(passphrase.encode(), PASSPHRASE) if passphrase else b""
+def _sealed(request: NamedRequest, passphrase: str) -> bytes:
+    return request.service.state.secrets.seal(passphrase.encode(), PASSPHRASE) if passphrase else b""

@@ -13,7 +13,7 @@ from core.backend.runs import orders
 from core.backend.runs.orders import Order, Work
 from core.model.base import Integer
 from core.server.routes.bodies import Acceptance, Body, Word
-from core.server.routes.visits import Anybody, Member, Queue, Visit
+from core.server.routes.requests import Anybody, CallerRequest, Member, Queue
 from core.support.errors import NotFound
 from core.support.spelling import did_you_mean
 
@@ -39,85 +39,87 @@ class Recovery(Acceptance):
 
 
 @router.post("/environments/{environment}/maintenance", status_code=202)
-async def maintain(visit: Member, queue: Queue, retention: Retention | None = None) -> Task:
+async def maintain(request: Member, queue: Queue, retention: Retention | None = None) -> Task:
     """Queue what the server does each night; it never keeps fewer snapshots and backups than its settings say."""
-    settings = visit.service.settings
+    settings = request.service.settings
     kept = (max(retention.keep, settings.keep), max(retention.days, settings.days)) if retention else None
-    return await queue.submit(visit, Order(work=Work(action=orders.MAINTAIN), retention=kept))
+    return await queue.submit(request, Order(work=Work(action=orders.MAINTAIN), retention=kept))
 
 
 @router.post("/environments/{environment}/drift-check", status_code=202)
-async def check_drift(visit: Member, queue: Queue) -> Task:
+async def check_drift(request: Member, queue: Queue) -> Task:
     """Queue a plan of the deployed document; the task fails if the plan has steps."""
-    return await queue.submit(visit, Order(work=Work(action=orders.CHECK_DRIFT)))
+    return await queue.submit(request, Order(work=Work(action=orders.CHECK_DRIFT)))
 
 
 @router.post("/environments/{environment}/rotation", status_code=202)
-async def rotate(visit: Member, queue: Queue, rotation: Rotation) -> Task:
+async def rotate(request: Member, queue: Queue, rotation: Rotation) -> Task:
     """Queue the rotation of the authorities, which ends emergency kubeconfigs, or of the encryption key."""
-    visit.caller.require("rotate", visit.name)
+    request.caller.require("rotate", request.name)
     return await queue.submit(
-        visit, Order(work=Work(action=orders.ROTATE, target=rotation.cluster, keys=rotation.keys))
+        request, Order(work=Work(action=orders.ROTATE, target=rotation.cluster, keys=rotation.keys))
     )
 
 
 @router.post("/environments/{environment}/recovery/consequences")
-async def describe_recovery(visit: Member, recovery: Recovery) -> list[str]:
+async def describe_recovery(request: Member, recovery: Recovery) -> list[str]:
     """What a recovery would do, in sentences."""
-    visit.caller.require("restore", visit.name)
-    return await visit.backend.restores.describe_recovery(visit.name, recovery.cluster, recovery.accept_losses)
+    request.caller.require("restore", request.name)
+    return await request.backend.restores.describe_recovery(request.name, recovery.cluster, recovery.accept_losses)
 
 
 @router.post("/environments/{environment}/recovery", status_code=202)
-async def recover(visit: Member, queue: Queue, recovery: Recovery) -> Task:
+async def recover(request: Member, queue: Queue, recovery: Recovery) -> Task:
     """Queue the restart of an etcd that has lost its quorum; unless it is protected, this accepts what that loses."""
-    return await queue.submit(visit, recovery.order(Work(action=orders.RECOVER, target=recovery.cluster)))
+    return await queue.submit(request, recovery.order(Work(action=orders.RECOVER, target=recovery.cluster)))
 
 
 @router.get("/environments/{environment}/consequences/{action}")
-async def describe_removal(visit: Member, action: Literal["destroy", "abandon"]) -> list[str]:
+async def describe_removal(request: Member, action: Literal["destroy", "abandon"]) -> list[str]:
     """What the environment has, for a question before it is removed; refused as the action would be."""
-    visit.caller.require(action, visit.name)
-    return list(await visit.backend.runs.removal(visit.name, action))
+    request.caller.require(action, request.name)
+    return list(await request.backend.runs.removal(request.name, action))
 
 
 @router.post("/environments/{environment}/destruction", status_code=202)
-async def destroy(visit: Member, queue: Queue) -> Task:
+async def destroy(request: Member, queue: Queue) -> Task:
     """Queue the removal of the environment with its machines and all data on them."""
-    return await queue.submit(visit, Order(work=Work(action=orders.DESTROY)))
+    return await queue.submit(request, Order(work=Work(action=orders.DESTROY)))
 
 
 @router.post("/environments/{environment}/abandonment")
-async def abandon(visit: Member) -> Message:
+async def abandon(request: Member) -> Message:
     """Forget the environment, and leave its machines running."""
-    visit.caller.require("abandon", visit.name)
-    return Message(await visit.backend.runs.abandon(visit.name))
+    request.caller.require("abandon", request.name)
+    return Message(await request.backend.runs.abandon(request.name))
 
 
 @router.get("/trash")
-async def list_trash(visit: Anybody) -> list[TrashListing]:
+async def list_trash(request: Anybody) -> list[TrashListing]:
     """What the caller's own environments and their clusters have left behind, newest first."""
-    return [entry for entry in await visit.backend.trash.entries() if visit.caller.may("restore", entry.environment)]
+    return [
+        entry for entry in await request.backend.trash.entries() if request.caller.may("restore", entry.environment)
+    ]
 
 
 @router.post("/trash/{entry}/restore")
-async def restore_from_trash(visit: Anybody, entry: _Entry) -> Message:
+async def restore_from_trash(request: Anybody, entry: _Entry) -> Message:
     """Bring an entry back, with its secrets."""
-    await _require_entry(visit, entry)
-    return Message(await visit.backend.trash.restore(entry))
+    await _require_entry(request, entry)
+    return Message(await request.backend.trash.restore(entry))
 
 
 @router.delete("/trash/{entry}")
-async def delete_from_trash(visit: Anybody, entry: _Entry) -> Message:
+async def delete_from_trash(request: Anybody, entry: _Entry) -> Message:
     """Delete an entry for good."""
-    await _require_entry(visit, entry)
-    return Message(await visit.backend.trash.empty([entry]))
+    await _require_entry(request, entry)
+    return Message(await request.backend.trash.empty([entry]))
 
 
-async def _require_entry(visit: Visit, name: str) -> None:
-    entries = {entry.id: entry for entry in await list_trash(visit)}
+async def _require_entry(request: CallerRequest, name: str) -> None:
+    entries = {entry.id: entry for entry in await list_trash(request)}
     if name not in entries:
         raise NotFound(
             f"the trash has no entry {name}", fix=did_you_mean(name, entries, "`gondolier trash` lists them")
         )
-    visit.service.enter(entries[name].environment)
+    request.service.enter(entries[name].environment)

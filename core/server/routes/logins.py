@@ -15,7 +15,7 @@ from core.model.base import Boolean, Integer
 from core.server import logins
 from core.server.access.callers import Caller, token_of
 from core.server.routes.bodies import Body
-from core.server.routes.visits import Anybody, ServerParts
+from core.server.routes.requests import Anybody, ServerParts
 from core.server.service import Service
 from core.server.settings import Name, Scope, unconfined
 from core.server.state.tokens import Rights
@@ -63,41 +63,41 @@ async def log_in(parts: ServerParts, login: Login) -> IssuedToken:
 
 
 @router.get("/identity")
-async def get_identity(visit: Anybody) -> Identity:
+async def get_identity(request: Anybody) -> Identity:
     """Who the caller is, and what it may do."""
-    return visit.caller.identity
+    return request.caller.identity
 
 
 @router.delete("/identity")
-async def log_out(visit: Anybody) -> Message:
+async def log_out(request: Anybody) -> Message:
     """Revoke the caller's own token."""
-    await visit.service.call(visit.service.state.tokens.revoke, visit.caller.token)
-    return Message(f"{visit.caller.name} is logged out")
+    await request.service.call(request.service.state.tokens.revoke, request.caller.token)
+    return Message(f"{request.caller.name} is logged out")
 
 
 @router.get("/tokens")
-async def list_tokens(visit: Anybody) -> list[Token]:
+async def list_tokens(request: Anybody) -> list[Token]:
     """All tokens and logins."""
-    visit.caller.require_administrator("list tokens")
-    records = await visit.service.call(visit.service.state.tokens.list)
-    return [token_of(record, visit.service.settings) for record in records]
+    request.caller.require_administrator("list tokens")
+    records = await request.service.call(request.service.state.tokens.list)
+    return [token_of(record, request.service.settings) for record in records]
 
 
 @router.post("/tokens", status_code=201)
-async def create_token(visit: Anybody, token: NewToken) -> IssuedToken:
+async def create_token(request: Anybody, token: NewToken) -> IssuedToken:
     """Create a token; its secret is in this answer only."""
-    visit.caller.require_administrator("create tokens")
+    request.caller.require_administrator("create tokens")
     if bool(token.permissions) == token.administrator:
         raise InvalidRequest("a token has either permissions or is an administrator's")
     rights = Rights(token.administrator, tuple(scope.permission for scope in token.permissions))
-    return await visit.call(logins.create_token, visit.caller.name, token.name, rights, token.seconds)
+    return await request.call(logins.create_token, request.caller.name, token.name, rights, token.seconds)
 
 
 @router.delete("/tokens/{name}")
-async def revoke_tokens(visit: Anybody, name: Annotated[str, Path(max_length=100)]) -> Message:
+async def revoke_tokens(request: Anybody, name: Annotated[str, Path(max_length=100)]) -> Message:
     """Revoke the token with this id, or all tokens and logins of this name; their streams end within seconds."""
-    visit.caller.require_administrator("revoke tokens")
-    return Message(await visit.call(_revoke, visit.caller, name))
+    request.caller.require_administrator("revoke tokens")
+    return Message(await request.call(_revoke, request.caller, name))
 
 
 def _revoke(service: Service, caller: Caller, name: str) -> str:

@@ -20,7 +20,7 @@ from core.model.schema.strings import DnsLabel, DnsName
 from core.operations.home import NewEntry, UnitReport
 from core.operations.journaling import recording
 from core.server.routes.bodies import Body, Word
-from core.server.routes.visits import EnvironmentVisit, Member, Viewer
+from core.server.routes.requests import EnvironmentRequest, Member, Viewer
 from core.server.web.events import EventStream, described, event
 from core.support.errors import NotFound
 
@@ -52,19 +52,19 @@ class Pod(Body):
     uid: Word
 
 
-def _log(visit: EnvironmentVisit, batches: AsyncGenerator[Sequence[LogRecord]]) -> Response:
+def _log(request: EnvironmentRequest, batches: AsyncGenerator[Sequence[LogRecord]]) -> Response:
     async def events() -> AsyncGenerator[bytes]:
         async with aclosing(batches):
             async for batch in batches:
                 yield event("records", batch)
         yield event("end", None)
 
-    return EventStream(visit.parts.streams, visit.caller, visit.name, events())
+    return EventStream(request.parts.streams, request.caller, request.name, events())
 
 
 @router.get("/components/{component}/logs", **_RECORDS)
 async def read_logs(
-    visit: Viewer,
+    request: Viewer,
     component: Name,
     *,
     application: _Application = "",
@@ -75,31 +75,35 @@ async def read_logs(
     """The log of a pod's replicas or of a Docker host's containers, oldest first."""
 
     async def batches() -> AsyncGenerator[Sequence[LogRecord]]:
-        log = visit.backend.applications.logs(visit.name, f"{component}/{application}", follow, since=since, tail=tail)
+        log = request.backend.applications.logs(
+            request.name, f"{component}/{application}", follow, since=since, tail=tail
+        )
         async with aclosing(log) as records:
             async for record in records:
                 yield [record]
 
-    return _log(visit, batches())
+    return _log(request, batches())
 
 
 @router.get("/components/{component}/host-logs", **_RECORDS)
 async def follow_host_logs(
-    visit: Viewer, component: Name, application: _Application = "", since: _Since = None, tail: _Tail = None
+    request: Viewer, component: Name, application: _Application = "", since: _Since = None, tail: _Tail = None
 ) -> Response:
     """The log of a Docker host's containers in batches: first all existing lines, then new ones."""
-    return _log(visit, visit.backend.applications.host_logs(visit.name, component, application, since=since, tail=tail))
+    return _log(
+        request, request.backend.applications.host_logs(request.name, component, application, since=since, tail=tail)
+    )
 
 
 @router.get("/components/{component}/usage")
-async def get_usage(visit: Viewer, component: Name, application: _Application = "") -> list[UsageStatus]:
+async def get_usage(request: Viewer, component: Name, application: _Application = "") -> list[UsageStatus]:
     """The resource usage of a Docker host's containers."""
-    return await visit.backend.applications.usage(visit.name, f"{component}/{application}")
+    return await request.backend.applications.usage(request.name, f"{component}/{application}")
 
 
 @router.get("/machines/{machine}/units/{unit}/logs", **_RECORDS)
 async def read_unit_logs(
-    visit: Viewer,
+    request: Viewer,
     machine: Name,
     unit: Annotated[Unit, Path()],
     *,
@@ -109,52 +113,52 @@ async def read_unit_logs(
     tail: _Tail = None,
 ) -> Response:
     """The journal of a systemd unit; `cluster` only labels its records."""
-    ref = ClusterRef(visit.name, cluster)
-    return _log(visit, visit.parts.machines.service_logs(ref, machine, unit, tail=tail, since=since, follow=follow))
+    ref = ClusterRef(request.name, cluster)
+    return _log(request, request.parts.machines.service_logs(ref, machine, unit, tail=tail, since=since, follow=follow))
 
 
 @router.get("/machines/{machine}/units")
 async def inspect_units(
-    visit: Viewer, machine: Name, unit: Annotated[list[Unit], Query(max_length=8)], cluster: _Application = ""
+    request: Viewer, machine: Name, unit: Annotated[list[Unit], Query(max_length=8)], cluster: _Application = ""
 ) -> list[UnitReport]:
     """The state and the recent journal of systemd units."""
-    return list(await visit.parts.machines.inspect_units(ClusterRef(visit.name, cluster), machine, unit))
+    return list(await request.parts.machines.inspect_units(ClusterRef(request.name, cluster), machine, unit))
 
 
 @router.get("/machines/{machine}/gateway")
-async def get_gateway(visit: Viewer, machine: Name) -> GatewayView:
+async def get_gateway(request: Viewer, machine: Name) -> GatewayView:
     """The statistics of HAProxy and the published ports of a gateway."""
-    return await visit.parts.machines.gateway(ClusterRef(visit.name, ""), machine)
+    return await request.parts.machines.gateway(ClusterRef(request.name, ""), machine)
 
 
 @router.get("/clusters/{cluster}/etcd")
-async def get_etcd(visit: Viewer, cluster: Name) -> EtcdView:
+async def get_etcd(request: Viewer, cluster: Name) -> EtcdView:
     """The members and alarms of a cluster's etcd."""
-    return await visit.parts.machines.etcd(ClusterRef(visit.name, cluster))
+    return await request.parts.machines.etcd(ClusterRef(request.name, cluster))
 
 
 @router.post("/clusters/{cluster}/container-stops")
-async def stop_containers(visit: Member, cluster: Name, pod: Pod) -> Stopped:
+async def stop_containers(request: Member, cluster: Name, pod: Pod) -> Stopped:
     """Stop the containers of a pod in its node's runtime, so that the kubelet starts them again."""
-    visit.caller.require("restart-containers", visit.name)
-    ref = ClusterRef(visit.name, cluster)
+    request.caller.require("restart-containers", request.name)
+    ref = ClusterRef(request.name, cluster)
     async with recording(
-        visit.backend.journal, NewEntry("restart-instance", visit.name, cluster, f"Pod {pod.namespace}/{pod.name}")
+        request.backend.journal, NewEntry("restart-instance", request.name, cluster, f"Pod {pod.namespace}/{pod.name}")
     ):
-        await visit.service.call(visit.backend.records.require_writable, visit.name)
-        row = await (await visit.parts.administrators.client(ref)).cluster.read(
+        await request.service.call(request.backend.records.require_writable, request.name)
+        row = await (await request.parts.administrators.client(ref)).cluster.read(
             paths.pod(pod.namespace, pod.name), PodRow
         )
         if row is None or row.metadata.uid != pod.uid:
             raise NotFound(f"pod {pod.name} no longer exists", where=str(ref))
-        return Stopped(await visit.parts.machines.stop_containers(ref, row))
+        return Stopped(await request.parts.machines.stop_containers(ref, row))
 
 
 @router.post("/clusters/{cluster}/emergency-kubeconfig", status_code=201)
-async def issue_emergency_kubeconfig(visit: Member, cluster: Name) -> Kubeconfig:
+async def issue_emergency_kubeconfig(request: Member, cluster: Name) -> Kubeconfig:
     """An administrator's kubeconfig that works without the server, until the cluster's authorities are rotated."""
-    visit.caller.require("emergency", visit.name)
-    text = await visit.backend.kubeconfigs.emergency(visit.name, cluster)
-    notice = f"{visit.caller.name} has an emergency kubeconfig of {visit.name}/{cluster}"
-    await visit.service.call(visit.service.announce, "emergency", visit.name, notice)
+    request.caller.require("emergency", request.name)
+    text = await request.backend.kubeconfigs.emergency(request.name, cluster)
+    notice = f"{request.caller.name} has an emergency kubeconfig of {request.name}/{cluster}"
+    await request.service.call(request.service.announce, "emergency", request.name, notice)
     return Kubeconfig(text)

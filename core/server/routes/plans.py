@@ -17,14 +17,14 @@ from core.engine.step import Loss
 from core.model.base import Integer
 from core.server.routes.bodies import Acceptance, Body, Count, Document, Word, Words
 from core.server.routes.documents import save
-from core.server.routes.visits import (
-    EnvironmentVisit,
+from core.server.routes.requests import (
+    EnvironmentRequest,
+    MaybeNewEnvironment,
     Member,
-    NamedVisit,
+    NamedRequest,
     Number,
     Planner,
     Queue,
-    Stranger,
     Viewer,
 )
 from core.server.service import Service
@@ -67,40 +67,42 @@ class Deployment(Acceptance):
 
 
 @router.post("/environments/{environment}/plans", status_code=201)
-async def create_plan(visit: Stranger, request: PlanRequest) -> StoredPlan:
+async def create_plan(request: MaybeNewEnvironment, body: PlanRequest) -> StoredPlan:
     """Probe the machines and store the plan; a document becomes a draft only if the environment is new."""
     work, source, warnings = (
-        Work(action=request.action, target=request.target, count=request.count),
+        Work(action=body.action, target=body.target, count=body.count),
         "",
         tuple[str, ...](),
     )
-    if request.action == DEPLOY and request.document is not None:
-        visit.caller.require("plan", visit.name)
-        work, source, warnings = await _of_document(visit, request.document.upload(visit.name))
-    record = await visit.service.call(visit.service.environment, visit.caller, visit.name)
-    visit.caller.require("plan" if request.action == DEPLOY else request.action, visit.name, work.target)
-    if request.action == DEPLOY:
-        work = work if request.document else await visit.call(_of_draft, visit.caller.name, visit.name)
-        work = replace(work, take_over=request.take_over, only=request.only)
-    stored = await plans.make_plan(visit.service, visit.caller.name, visit.name, work, source=source, warnings=warnings)
-    return await visit.call(plans.described, record, stored)
+    if body.action == DEPLOY and body.document is not None:
+        request.caller.require("plan", request.name)
+        work, source, warnings = await _of_document(request, body.document.upload(request.name))
+    record = await request.service.call(request.service.environment, request.caller, request.name)
+    request.caller.require("plan" if body.action == DEPLOY else body.action, request.name, work.target)
+    if body.action == DEPLOY:
+        work = work if body.document else await request.call(_of_draft, request.caller.name, request.name)
+        work = replace(work, take_over=body.take_over, only=body.only)
+    stored = await plans.make_plan(
+        request.service, request.caller.name, request.name, work, source=source, warnings=warnings
+    )
+    return await request.call(plans.described, record, stored)
 
 
-async def _of_document(visit: NamedVisit, upload: Upload) -> tuple[Work, str, tuple[str, ...]]:
-    record = await visit.service.call(visit.service.store.environments.get, visit.name)
-    received = await visit.call(check_upload, upload)
+async def _of_document(request: NamedRequest, upload: Upload) -> tuple[Work, str, tuple[str, ...]]:
+    record = await request.service.call(request.service.store.environments.get, request.name)
+    received = await request.call(check_upload, upload)
     if record is None:
-        warnings = (await save(visit, upload, received)).warnings
+        warnings = (await save(request, upload, received)).warnings
     else:
-        warnings = (*received.warnings, *await _keep_files(visit, upload, received))
+        warnings = (*received.warnings, *await _keep_files(request, upload, received))
     work = Work(action=DEPLOY, document=received.checked.text, base=record.version if record else 0)
     return work, received.source, warnings
 
 
-async def _keep_files(visit: NamedVisit, upload: Upload, received: Received) -> list[str]:
+async def _keep_files(request: NamedRequest, upload: Upload, received: Received) -> list[str]:
     checked = received.checked
-    await visit.service.call(visit.service.store.attachments.keep, visit.name, checked.text, checked.contents)
-    return await visit.call(store_sent_secrets, visit.caller, upload, checked.environment)
+    await request.service.call(request.service.store.attachments.keep, request.name, checked.text, checked.contents)
+    return await request.call(store_sent_secrets, request.caller, upload, checked.environment)
 
 
 def _of_draft(service: Service, author: str, environment: str) -> Work:
@@ -110,9 +112,9 @@ def _of_draft(service: Service, author: str, environment: str) -> Work:
 
 
 @router.get("/environments/{environment}/plans")
-async def list_plans(visit: Viewer) -> list[StoredPlan]:
+async def list_plans(request: Viewer) -> list[StoredPlan]:
     """The stored plans without their steps, newest first; those of `server:upkeep` are the reports of drift."""
-    return await visit.call(_all_plans, visit.record)
+    return await request.call(_all_plans, request.record)
 
 
 def _all_plans(service: Service, record: EnvironmentRecord) -> list[StoredPlan]:
@@ -120,52 +122,54 @@ def _all_plans(service: Service, record: EnvironmentRecord) -> list[StoredPlan]:
 
 
 @router.get("/environments/{environment}/plans/{plan}")
-async def get_plan(visit: Viewer, plan: Number) -> StoredPlan:
+async def get_plan(request: Viewer, plan: Number) -> StoredPlan:
     """A stored plan with its steps."""
-    return await visit.call(plans.described, visit.record, await visit.call(plans.find_plan, visit.record, plan))
-
-
-@router.post("/environments/{environment}/plans/{plan}/approval")
-async def approve_plan(visit: Member, plan: Number) -> StoredPlan:
-    """Approve somebody else's plan that loses something, or ends the protection."""
-    visit.caller.require("approve", visit.name)
-    return await visit.call(plans.approve, visit.caller, visit.record, plan)
-
-
-@router.post("/environments/{environment}/deployments", status_code=202)
-async def deploy(visit: Member, queue: Queue, deployment: Deployment) -> Task:
-    """Queue a deployment. A plan is refused if it is stale: now, or when its turn comes and it is probed again."""
-    if task := await queue.repeated(visit):
-        return task
-    if (stored := await _chosen_plan(visit, deployment)) is not None:
-        return await queue.submit(visit, deployment.order(stored.basis.work, stored.plan.id))
-    work = await visit.call(_of_draft, visit.caller.name, visit.name)
-    return await queue.submit(
-        visit, deployment.order(replace(work, take_over=deployment.take_over, only=deployment.only))
+    return await request.call(
+        plans.described, request.record, await request.call(plans.find_plan, request.record, plan)
     )
 
 
-async def _chosen_plan(visit: EnvironmentVisit, deployment: Deployment) -> PlanRecord | None:
+@router.post("/environments/{environment}/plans/{plan}/approval")
+async def approve_plan(request: Member, plan: Number) -> StoredPlan:
+    """Approve somebody else's plan that loses something, or ends the protection."""
+    request.caller.require("approve", request.name)
+    return await request.call(plans.approve, request.caller, request.record, plan)
+
+
+@router.post("/environments/{environment}/deployments", status_code=202)
+async def deploy(request: Member, queue: Queue, deployment: Deployment) -> Task:
+    """Queue a deployment. A plan is refused if it is stale: now, or when its turn comes and it is probed again."""
+    if task := await queue.repeated(request):
+        return task
+    if (stored := await _chosen_plan(request, deployment)) is not None:
+        return await queue.submit(request, deployment.order(stored.basis.work, stored.plan.id))
+    work = await request.call(_of_draft, request.caller.name, request.name)
+    return await queue.submit(
+        request, deployment.order(replace(work, take_over=deployment.take_over, only=deployment.only))
+    )
+
+
+async def _chosen_plan(request: EnvironmentRequest, deployment: Deployment) -> PlanRecord | None:
     if deployment.planned is None:
-        return await visit.call(plans.find_plan, visit.record, deployment.plan) if deployment.plan else None
-    visit.caller.require("deploy", visit.name)
-    upload = deployment.planned.upload(visit.name)
-    received = await visit.call(check_upload, upload)
+        return await request.call(plans.find_plan, request.record, deployment.plan) if deployment.plan else None
+    request.caller.require("deploy", request.name)
+    upload = deployment.planned.upload(request.name)
+    received = await request.call(check_upload, upload)
     # A secret that differs from the planned one makes the plan stale.
-    await _keep_files(visit, upload, received)
-    return await visit.call(plans.plan_of_source, visit.record, received.source)
+    await _keep_files(request, upload, received)
+    return await request.call(plans.plan_of_source, request.record, received.source)
 
 
 @router.get("/environments/{environment}/preview")
-async def preview_deployment(visit: Planner) -> Preview:
+async def preview_deployment(request: Planner) -> Preview:
     """The plan of the caller's draft with its duration and risks; it is not stored."""
-    return await visit.backend.runs.preview(visit.name)
+    return await request.backend.runs.preview(request.name)
 
 
 @router.get("/environments/{environment}/losses")
 async def list_losses(
-    visit: Member, action: ComponentAction | None = None, target: Annotated[str, Query(max_length=200)] = ""
+    request: Member, action: ComponentAction | None = None, target: Annotated[str, Query(max_length=200)] = ""
 ) -> list[Loss]:
     """What a deployment of the caller's draft, or an action on a target, would lose for good."""
-    visit.caller.require(action or "plan", visit.name, target if action else "")
-    return list(await visit.backend.runs.losses(visit.name, target, action or ""))
+    request.caller.require(action or "plan", request.name, target if action else "")
+    return list(await request.backend.runs.losses(request.name, target, action or ""))

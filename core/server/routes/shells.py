@@ -20,7 +20,7 @@ from core.operations.home import NewEntry
 from core.operations.journaling import recording
 from core.server.proxy.forwarding import refuse_socket
 from core.server.routes.machines import Name
-from core.server.routes.visits import EnvironmentVisit, Member
+from core.server.routes.requests import EnvironmentRequest, Member
 from core.server.web.streams import first_of
 from core.support.errors import Trouble
 
@@ -37,21 +37,21 @@ _PATH = "/environments/{environment}/machines/{machine}/shell"
 
 
 @checks.get(_PATH)
-async def check_shell(visit: Member, machine: Name) -> Message:
+async def check_shell(request: Member, machine: Name) -> Message:
     """Whether the caller can open a shell there; a WebSocket to this path opens it."""
-    await _connection(visit, machine)
+    await _connection(request, machine)
     return Message(f"you may open a shell on {machine}")
 
 
-async def _connection(visit: EnvironmentVisit, machine: str) -> Connection:
-    visit.caller.require("ssh", visit.name)
-    await visit.service.call(visit.backend.records.require_writable, visit.name)
-    return await visit.parts.access.machine(ClusterRef(visit.name, ""), machine)
+async def _connection(request: EnvironmentRequest, machine: str) -> Connection:
+    request.caller.require("ssh", request.name)
+    await request.service.call(request.backend.records.require_writable, request.name)
+    return await request.parts.access.machine(ClusterRef(request.name, ""), machine)
 
 
 @router.websocket(_PATH)
 async def open_shell(
-    visit: Member,
+    request: Member,
     socket: WebSocket,
     *,
     machine: Name,
@@ -59,14 +59,14 @@ async def open_shell(
     columns: _Size = 80,
     rows: _Size = 24,
 ) -> None:
-    entry = NewEntry("ssh", visit.name, subject=machine)
+    entry = NewEntry("ssh", request.name, subject=machine)
     try:
-        async with visit.parts.streams.guard(visit.caller, visit.name), recording(visit.backend.journal, entry):
-            connection = await _connection(visit, machine)
-            async with visit.parts.worker.enter(lambda: connection.terminal(terminal, columns, rows)) as process:
+        async with request.parts.streams.guard(request.caller, request.name), recording(request.backend.journal, entry):
+            connection = await _connection(request, machine)
+            async with request.parts.worker.enter(lambda: connection.terminal(terminal, columns, rows)) as process:
                 await socket.accept()
                 with suppress(WebSocketDisconnect):
-                    shell = visit.parts.worker.host(_Shell(process))
+                    shell = request.parts.worker.host(_Shell(process))
                     await first_of(_to_machine(socket, shell), _to_client(shell, socket))
     except Trouble as trouble:
         await refuse_socket(socket, trouble)

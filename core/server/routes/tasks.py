@@ -14,7 +14,7 @@ from core.api.status import DeploymentStatus, ReportLine
 from core.api.team.tasks import ACTIVE, Message, Task
 from core.engine.events import EventsMissed, encode
 from core.engine.run_socket import follow
-from core.server.routes.visits import Member, NamedVisit, Number, Stranger, Viewer
+from core.server.routes.requests import MaybeNewEnvironment, Member, NamedRequest, Number, Viewer
 from core.server.state.tasks import TaskRecord
 from core.server.tasks.endings import cancel
 from core.server.tasks.reports import ReportReader, task_directory
@@ -28,39 +28,40 @@ _POLL_SECONDS = 0.05
 _RESUMING = "The id of the last event that was received; the stream goes on after it."
 
 
-async def find_task(visit: NamedVisit, number: int) -> TaskRecord:
+async def find_task(request: NamedRequest, number: int) -> TaskRecord:
     """A task of the environment, if the caller may view that or owns the task."""
-    record = await visit.service.call(visit.service.state.tasks.get, number)
-    is_here = record is not None and record.task.environment == visit.name
+    record = await request.service.call(request.service.state.tasks.get, number)
+    is_here = record is not None and record.task.environment == request.name
     if (
         record is None
         or not is_here
-        or not (visit.caller.may("view", visit.name) or record.task.owner == visit.caller.name)
+        or not (request.caller.may("view", request.name) or record.task.owner == request.caller.name)
     ):
         raise NotFound(
-            f"there is no task {number} of environment {visit.name}", fix=f"`gondolier tasks {visit.name}` lists them"
+            f"there is no task {number} of environment {request.name}",
+            fix=f"`gondolier tasks {request.name}` lists them",
         )
     return record
 
 
 @router.get("/environments/{environment}/tasks")
-async def list_tasks(visit: Viewer) -> list[Task]:
+async def list_tasks(request: Viewer) -> list[Task]:
     """The newest 200 tasks, newest first."""
-    return [record.task for record in await visit.service.call(visit.service.state.tasks.list, visit.name)]
+    return [record.task for record in await request.service.call(request.service.state.tasks.list, request.name)]
 
 
 @router.get("/environments/{environment}/tasks/{task}")
-async def get_task(visit: Stranger, task: Number) -> Task:
+async def get_task(request: MaybeNewEnvironment, task: Number) -> Task:
     """A task; it outlives its environment, and its owner may always read it."""
-    return (await find_task(visit, task)).task
+    return (await find_task(request, task)).task
 
 
 @router.delete("/environments/{environment}/tasks/{task}")
-async def cancel_task(visit: Stranger, task: Number) -> Task:
+async def cancel_task(request: MaybeNewEnvironment, task: Number) -> Task:
     """Take a task out of the queue, or stop its run: gracefully, and the second time at once."""
-    if (await find_task(visit, task)).task.owner != visit.caller.name:
-        visit.caller.require("cancel", visit.name)
-    return await visit.call(cancel, task, visit.caller.name)
+    if (await find_task(request, task)).task.owner != request.caller.name:
+        request.caller.require("cancel", request.name)
+    return await request.call(cancel, task, request.caller.name)
 
 
 @router.get(
@@ -68,15 +69,15 @@ async def cancel_task(visit: Stranger, task: Number) -> Task:
     **described("`line` with a ReportLine, whose id is the event's, and at last `end` with the Task"),
 )
 async def follow_task(
-    visit: Stranger, task: Number, last_event_id: Annotated[int, Header(ge=0, description=_RESUMING)] = 0
+    request: MaybeNewEnvironment, task: Number, last_event_id: Annotated[int, Header(ge=0, description=_RESUMING)] = 0
 ) -> Response:
     """The report of a task from its first line to its end; no line is lost or repeated when it is resumed."""
-    await find_task(visit, task)
-    return EventStream(visit.parts.streams, visit.caller, visit.name, _report(visit, task, last_event_id))
+    await find_task(request, task)
+    return EventStream(request.parts.streams, request.caller, request.name, _report(request, task, last_event_id))
 
 
-async def _report(visit: NamedVisit, number: int, after: int) -> AsyncGenerator[bytes]:
-    service, reader = visit.service, ReportReader(task_directory(visit.service, number))
+async def _report(request: NamedRequest, number: int, after: int) -> AsyncGenerator[bytes]:
+    service, reader = request.service, ReportReader(task_directory(request.service, number))
     while True:
         # The task first: once it has ended, its report is complete.
         record, lines = await service.call(lambda: (service.state.tasks.get(number), reader.read()))
@@ -90,39 +91,39 @@ async def _report(visit: NamedVisit, number: int, after: int) -> AsyncGenerator[
 
 
 @router.get("/environments/{environment}/runs")
-async def list_runs(visit: Viewer) -> list[DeploymentStatus]:
+async def list_runs(request: Viewer) -> list[DeploymentStatus]:
     """The history of runs, newest first."""
-    return await visit.backend.runs.list(visit.name)
+    return await request.backend.runs.list(request.name)
 
 
 @router.get("/environments/{environment}/runs/{run}")
-async def get_run(visit: Viewer, run: Number) -> RunRecord:
+async def get_run(request: Viewer, run: Number) -> RunRecord:
     """A run with its document, steps and report."""
-    return await visit.backend.runs.record(visit.name, run)
+    return await request.backend.runs.record(request.name, run)
 
 
 @router.get("/environments/{environment}/components/{component}/report")
-async def list_component_lines(visit: Viewer, component: Annotated[str, Path(max_length=100)]) -> list[ReportLine]:
+async def list_component_lines(request: Viewer, component: Annotated[str, Path(max_length=100)]) -> list[ReportLine]:
     """The newest report lines about a component from all runs, oldest first."""
-    return list(await visit.backend.runs.component_lines(visit.name, component))
+    return list(await request.backend.runs.component_lines(request.name, component))
 
 
 @router.get("/environments/{environment}/live-run", **described("`run` with an event of the engine, and at last `end`"))
 async def follow_live_run(
-    visit: Viewer,
+    request: Viewer,
     last_event_id: Annotated[str, Header(pattern=r"^([0-9]{1,15}-[0-9]{1,15})?$", description=_RESUMING)] = "",
 ) -> Response:
     """The steps of the live run as they start and end, from its beginning; only `end` if there is none."""
-    return EventStream(visit.parts.streams, visit.caller, visit.name, _run_events(visit, last_event_id))
+    return EventStream(request.parts.streams, request.caller, request.name, _run_events(request, last_event_id))
 
 
-async def _run_events(visit: NamedVisit, last: str) -> AsyncGenerator[bytes]:
+async def _run_events(request: NamedRequest, last: str) -> AsyncGenerator[bytes]:
     """An id is the run's number and the event's position in it."""
-    latest = await visit.service.call(visit.service.store.deployments.latest, visit.name)
+    latest = await request.service.call(request.service.store.deployments.latest, request.name)
     run, after = map(int, last.split("-")) if last else (latest.number if latest else 0, 0)
     if latest is not None and latest.number == run:
         position = 0
-        async with aclosing(follow(visit.service.home, visit.name)) as events:
+        async with aclosing(follow(request.service.home, request.name)) as events:
             async for happened in events:
                 position += happened.count if isinstance(happened, EventsMissed) else 1
                 if position > after:
@@ -131,11 +132,11 @@ async def _run_events(visit: NamedVisit, last: str) -> AsyncGenerator[bytes]:
 
 
 @router.post("/environments/{environment}/live-run/{control}")
-async def control_live_run(visit: Member, control: Literal["cancel", "pause", "resume"]) -> Message:
+async def control_live_run(request: Member, control: Literal["cancel", "pause", "resume"]) -> Message:
     """Cancel the live run, let it start no further steps, or let it go on."""
-    visit.caller.require("cancel", visit.name)
-    runs = visit.backend.runs
-    await {"cancel": runs.cancel, "pause": runs.pause, "resume": runs.resume}[control](visit.name)
+    request.caller.require("cancel", request.name)
+    runs = request.backend.runs
+    await {"cancel": runs.cancel, "pause": runs.pause, "resume": runs.resume}[control](request.name)
     text = f"the run was {'cancelled' if control == 'cancel' else f'{control}d'}"
-    await visit.service.call(visit.service.note, visit.caller.name, control, visit.name, text)
+    await request.service.call(request.service.note, request.caller.name, control, request.name, text)
     return Message(text)

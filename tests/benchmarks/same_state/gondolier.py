@@ -10,7 +10,7 @@ from pathlib import Path
 from core.engine.run import Run, RunRequest
 from core.engine.step import Graph, Report
 from core.machines.artifacts import Artifacts
-from core.machines.artifacts.table import Source, VersionTable
+from core.machines.artifacts.table import ArtifactSource, VersionTable
 from core.machines.ssh.access import Access
 from core.machines.ssh.connections import Connections
 from core.machines.state import Binary, DesiredState, Directory, File, Unit
@@ -47,7 +47,7 @@ async def main(folder: Path) -> int:
     pool = Connections(
         lambda name: Access(name, inventory["machines"][name], 22, "root", inventory["host"], Path(inventory["login"]))
     )
-    source = Source("https://bench.invalid/{version}/{arch}/program")
+    source = ArtifactSource("https://bench.invalid/{version}/{arch}/program")
     table = VersionTable({}, {"program": source}, {("program", "1", "amd64"): inventory["digest"]})
     artifacts, desired = Artifacts(folder / "cache", [f"file://{folder}/mirror"], table), state(folder)
     steps = [

@@ -1,4 +1,4 @@
-"""A worker that is added later gets no program over the operator's line."""
+"""A worker that is added later gets no program over the uplink."""
 
 from __future__ import annotations
 

@@ -88,7 +88,7 @@ async def test_a_user_of_one_namespace_sees_its_pods(console: Open, kubeconfig: 
 async def test_contexts_are_grouped_as_the_settings_say(console: Open, kubeconfig: FakeBackend) -> None:
     async with console((160, 45)) as driven:
         driven.main.shared.contexts.groups = {"production": ("PROD*",)}
-        driven.main.refresh_board()
+        driven.main.refresh_statuses()
         await driven.until(lambda: "production" in driven.tree and "payments" in driven.tree)
         await driven.select("[production]", "@prod", "payments")
         await driven.press("colon", *"pods all @production", "enter")

@@ -66,7 +66,7 @@ async def test_z_shows_both_panes_and_so_does_an_environment(console: Open, kube
     async with console() as driven:
         await pods_shown(driven)
         await driven.press("z")
-        driven.main.refresh_board()
+        driven.main.refresh_statuses()
         await driven.until(lambda: "payments" in screen_text(driven.app) and "STATUS" in screen_text(driven.app))
     kubeconfig.statuses = landscape().statuses
     async with console() as driven:

@@ -13,7 +13,7 @@ from tests.tui.driving import Driven
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.live_data import listing, live_row
 from tests.tui.objects.tables import last_query, objects_tab
-from tui.state.contexts import ContextBoard
+from tui.state.contexts import ContextStatuses
 from tui.state.namespaces import Namespaces
 
 pytestmark = pytest.mark.usefixtures("kubeconfig")
@@ -152,9 +152,9 @@ async def test_a_bookmark_without_a_namespace_still_has_all(console: Open, home:
 
 
 def memory(namespace: str = "", origin: str = "") -> Namespaces:
-    board = ContextBoard()
-    board.reload([ContextStatus("prod", PROD, namespace=namespace, origin=origin), ContextStatus("test", TEST)])
-    return Namespaces(board)
+    statuses = ContextStatuses()
+    statuses.reload([ContextStatus("prod", PROD, namespace=namespace, origin=origin), ContextStatus("test", TEST)])
+    return Namespaces(statuses)
 
 
 def test_a_new_namespace_in_the_kubeconfig_wins_and_another_server_has_its_own() -> None:

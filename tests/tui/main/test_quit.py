@@ -64,7 +64,7 @@ async def test_quit_can_cancel_the_run_and_stays_if_that_is_refused(console: Ope
         assert fake.called("cancel")[-1] == ("cancel", "lab")
 
 
-async def test_quit_asks_about_a_run_that_is_not_on_the_board_yet(console: Open, fake: FakeBackend) -> None:
+async def test_quit_asks_about_a_run_that_is_not_shown_yet(console: Open, fake: FakeBackend) -> None:
     async with console() as driven:
         fake.statuses["lab"] = lab("deploying")
         await driven.press("q")

@@ -11,8 +11,8 @@ from tui.logs.feed import feed_of
 from tui.main.environment_tree import EnvironmentTree
 from tui.main.pane.overview import overview_lines
 from tui.objects.object_view import default_view
-from tui.state.board import Board, Branch
 from tui.state.live_targets import clusters_of, target_of
+from tui.state.statuses import Branch, EnvironmentStatuses
 from tui.state.tree import PAGE, TreeLine, tree_lines
 from tui.state.tree_row import tree_row
 from tui.widgets.glyphs import ASCII, UNICODE
@@ -200,24 +200,24 @@ def test_an_unreachable_environment_shows_its_age_and_a_stale_mark_on_every_line
 
 
 def test_staleness_counts_from_the_last_update_and_ends_with_the_next() -> None:
-    board = Board()
-    assert board.reload([lab(), shop("gone", "new")]) == (["lab", "gone"], [])
-    board.receive(lab())
-    board.mark_stale("lab", "no answer", NOON + 60)
-    board.mark_stale("lab", "still no answer", NOON + 120)
-    branch = board.get("lab")
+    statuses = EnvironmentStatuses()
+    assert statuses.reload([lab(), shop("gone", "new")]) == (["lab", "gone"], [])
+    statuses.receive(lab())
+    statuses.mark_stale("lab", "no answer", NOON + 60)
+    statuses.mark_stale("lab", "still no answer", NOON + 120)
+    branch = statuses.get("lab")
     assert branch is not None
     assert branch.staleness(NOON + 120) == "stale 2 min"
     assert branch.trouble == "still no answer"
-    board.receive(replace(lab(), taken=NOON + 121))
-    assert not board.has_ages
-    assert board.reload([lab()]) == ([], ["gone"])
+    statuses.receive(replace(lab(), taken=NOON + 121))
+    assert not statuses.has_ages
+    assert statuses.reload([lab()]) == ([], ["gone"])
 
 
 def test_an_unreachable_component_keeps_its_last_state_with_its_age() -> None:
-    board = Board()
-    board.reload([lab()])
-    board.receive(lab())
+    statuses = EnvironmentStatuses()
+    statuses.reload([lab()])
+    statuses.receive(lab())
     away = (ConditionStatus("Ready", "Unknown", "CannotLook", "the API server does not answer"),)
     unseen = tuple(replace(node, ready=False, note="not checked yet") for node in alpha().nodes)
     blind = (
@@ -225,16 +225,16 @@ def test_an_unreachable_component_keeps_its_last_state_with_its_age() -> None:
         replace(web(), conditions=away, instances=(), ready_replicas=0, seen=0.0),
     )
     for taken in (NOON + 5, NOON + 10):
-        board.receive(replace(lab(), components=blind, taken=taken))
-    assert board.has_ages
-    lines = {line.key[-1]: line for line in tree_lines(board, NOTHING, "", NOON + 190)}
+        statuses.receive(replace(lab(), components=blind, taken=taken))
+    assert statuses.has_ages
+    lines = {line.key[-1]: line for line in tree_lines(statuses, NOTHING, "", NOON + 190)}
     assert [lines[name].note for name in ("lab", "alpha", "web")] == ["partly stale", "stale 3 min", "stale 3 min"]
     assert [lines[name].name for name in ("workers", "web")] == ["workers 3/3", "web 2/2"]
     assert lines["kube-2"].note == "10.7.0.12"
     for name in ("alpha", "workers", "kube-2", "web", "web-6c9f7d4b5-x2kqp"):
         assert plain(tree_row(lines[name], 60, UNICODE)).strip(" ▾▸").startswith("◌"), name
-    board.receive(lab())
-    assert not board.has_ages
+    statuses.receive(lab())
+    assert not statuses.has_ages
 
 
 def test_unchecked_machines_are_unknown_and_not_counted() -> None:
@@ -251,11 +251,11 @@ def test_unchecked_machines_are_unknown_and_not_counted() -> None:
 
 
 def test_the_database_never_overwrites_live_state() -> None:
-    board = Board()
-    board.reload([replace(lab(), components=())])
-    board.receive(lab())
-    board.reload([replace(lab(), components=())])
-    branch = board.get("lab")
+    statuses = EnvironmentStatuses()
+    statuses.reload([replace(lab(), components=())])
+    statuses.receive(lab())
+    statuses.reload([replace(lab(), components=())])
+    branch = statuses.get("lab")
     assert branch is not None
     assert branch.status.components == (alpha(), web(), jobs())
 

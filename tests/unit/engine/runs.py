@@ -12,7 +12,7 @@ from core.store import Store
 
 
 async def run(
-    store: Store, order: RunRequest, stages: Sequence[Stage], bus: Bus | None = None, policy: Policy | None = None
+    store: Store, request: RunRequest, stages: Sequence[Stage], bus: Bus | None = None, policy: Policy | None = None
 ) -> Result:
     """See `Run.execute`."""
-    return await Run(store, order, stages, bus, policy).execute()
+    return await Run(store, request, stages, bus, policy).execute()

@@ -118,7 +118,7 @@ async def test_nothing_stays_prepared_for_a_run_that_is_refused(store: Store, ob
     if obstacle == "lock":
         acquire(store, "lab")
     base = 7 if obstacle == "version" else None
-    order = RunRequest("lab", "deploy", "one", base, prepare=lambda: store.values.set("lab", "alpha", "request", 1))
+    request = RunRequest("lab", "deploy", "one", base, prepare=lambda: store.values.set("lab", "alpha", "request", 1))
     with pytest.raises(Refusal, match="a run by" if obstacle == "lock" else "deployed in the meantime"):
-        await Run(store, order, []).execute()
+        await Run(store, request, []).execute()
     assert (store.values.all("lab", "alpha"), store.deployments.list("lab")) == ({}, [])

@@ -11,14 +11,14 @@ from zipfile import ZipFile
 import pytest
 
 from core.machines.artifacts import Artifacts, VersionTable
-from core.machines.artifacts.table import Source
+from core.machines.artifacts.table import ArtifactSource
 from core.machines.bundle.archive import INDEX, Bundle, Index, program_member, write_bundle
 from core.machines.bundle.repository import check_system
 from core.support.errors import Refusal
 
 PROGRAM = b"#!/bin/sh\n" + random.Random(1).randbytes(700_000)
 MEMBER = program_member("publisher.invalid/1/amd64/tool")
-TABLE = VersionTable({}, {"tool": Source("https://publisher.invalid/{version}/{arch}/tool")})
+TABLE = VersionTable({}, {"tool": ArtifactSource("https://publisher.invalid/{version}/{arch}/tool")})
 
 
 @pytest.fixture

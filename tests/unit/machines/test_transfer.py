@@ -1,4 +1,4 @@
-"""Programs cross the operator's line compressed and once, with a real sshd, gzip and socat.
+"""Programs cross the uplink compressed and once, with a real sshd, gzip and socat.
 
 The machines share this computer's files, so each has a directory, and a loopback address for its peers.
 """
@@ -20,7 +20,7 @@ from core.engine.report_context import reporting_to
 from core.engine.step import Level
 from core.machines.artifacts import Program
 from core.machines.ssh.connections import Connections
-from core.machines.ssh.shared import Line
+from core.machines.ssh.shared import UploadQueue
 from core.machines.transfer.compression import compressed_path
 from core.machines.transfer.fetching import PORT, offer_command
 from core.machines.transfer.installing import install_programs
@@ -92,7 +92,7 @@ async def test_one_compressed_copy_serves_all_machines_and_nothing_listens_after
     assert not any(is_listening(number) for number in range(1, 5))
 
 
-async def test_a_spoiled_copy_on_a_peer_is_never_installed(site: Site) -> None:
+async def test_a_corrupt_copy_on_a_peer_is_never_installed(site: Site) -> None:
     await site.install("m1")
     site.path("m1").write_bytes(CONTENT.swapcase())
     await site.install("m2", "m3")
@@ -115,7 +115,7 @@ async def test_a_machine_that_reaches_no_peer_is_served_by_the_operator_and_dist
     assert site.count("m3: fetched") == 1
 
 
-async def test_a_spoiled_compressed_copy_is_made_again(site: Site) -> None:
+async def test_a_corrupt_compressed_copy_is_made_again(site: Site) -> None:
     packed = compressed_path(site.folder, sha256(CONTENT))
     packed.parent.mkdir()
     packed.write_bytes(b"\x1f\x8b" + bytes(300_000))
@@ -151,7 +151,7 @@ async def test_an_offer_serves_nobody_else_and_ends_with_its_session(site: Site)
 
 
 async def test_uploads_take_turns_by_rank_and_a_cancelled_one_frees_its_place() -> None:
-    line, order, done = Line(), list[int](), asyncio.Event()
+    line, order, done = UploadQueue(), list[int](), asyncio.Event()
 
     async def use(rank: int) -> None:
         async with line.turn(2_000_000, rank):

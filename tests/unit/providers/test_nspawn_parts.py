@@ -21,7 +21,7 @@ from core.providers.nspawn import (
     seed,
     sizes,
 )
-from core.providers.nspawn.apt_archive import Source
+from core.providers.nspawn.apt_archive import AptSource
 from core.providers.nspawn.cgroups import Hierarchy, Limits
 from core.providers.nspawn.machine_paths import MachinePaths, Record, read_record, write_record
 from core.providers.nspawn.names import Names
@@ -137,8 +137,8 @@ def test_the_archive_is_the_hosts_own_with_updates_and_security() -> None:
     )
     assert archive.mirror == "http://mirror.invalid/debian/"
     assert archive.sources == (
-        Source("http://mirror.invalid/debian/", "bookworm", ("main", "contrib")),
-        Source("http://mirror.invalid/security/", "bookworm-security", ("main",)),
+        AptSource("http://mirror.invalid/debian/", "bookworm", ("main", "contrib")),
+        AptSource("http://mirror.invalid/security/", "bookworm-security", ("main",)),
     )
     assert archive.proxy == "http://p:3142"
     assert "Dir" not in archive.settings
@@ -147,13 +147,13 @@ def test_the_archive_is_the_hosts_own_with_updates_and_security() -> None:
 
 def test_a_host_without_the_suite_needs_an_image() -> None:
     with pytest.raises(Trouble, match="no http or https source of Debian bookworm") as caught:
-        apt_archive.select_archive((Source("http://other.invalid/", "noble", ("main",)),), "")
+        apt_archive.select_archive((AptSource("http://other.invalid/", "noble", ("main",)),), "")
     assert "set `image`" in caught.value.fix
 
 
 def test_a_password_in_the_archives_address_is_never_put_on_a_command_line() -> None:
     with pytest.raises(Trouble, match="contains a password") as caught:
-        apt_archive.select_archive((Source("http://me:secret@mirror.invalid/", "bookworm", ("main",)),), "")
+        apt_archive.select_archive((AptSource("http://me:secret@mirror.invalid/", "bookworm", ("main",)),), "")
     assert "secret" not in str(caught.value)
 
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from core.remote.backend import TeamBackend
-from core.remote.login.stored import Login, Server, write_login
+from core.remote.login.stored import Server, ServerLogin, write_login
 from core.remote.parts.runs import ServerRuns
 from core.store.store import Store
 
@@ -18,7 +18,7 @@ async def backend(tmp_path: Path) -> AsyncIterator[TeamBackend]:
     """Its home has the environment lab; no test sends a request to its server."""
     with Store(tmp_path / "home") as store:
         store.environments.create("lab")
-        write_login(store.home, Login(Server("https://127.0.0.1:1"), "token"))
+        write_login(store.home, ServerLogin(Server("https://127.0.0.1:1"), "token"))
         team = TeamBackend(store)
         yield team
         await team.close()

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from tui.main.pane.overview import fact_lines
-from tui.state.contexts import ContextBoard, OpenContext
+from tui.state.contexts import ContextStatuses, OpenContext
 from tui.widgets.glyphs import TONE_OF, Glyphs
 from tui.widgets.text import EMPTY, Line, Span, format_count, wrap_text
 
@@ -42,11 +42,11 @@ def _namespaces(context: OpenContext) -> str:
     return format_count(len(context.details.namespaces), "namespace")
 
 
-def group_overview(name: str, board: ContextBoard, width: int, glyphs: Glyphs) -> list[Line]:
+def group_overview(name: str, contexts: ContextStatuses, width: int, glyphs: Glyphs) -> list[Line]:
     """The contexts of a group with their states."""
     lines = [EMPTY]
-    for context in board:
-        if board.group_of(context.status.name) == name:
+    for context in contexts:
+        if contexts.group_of(context.status.name) == name:
             prefix: Line = (glyphs.mark(context.state), Span(f" {context.status.name}  ", "strong"))
             lines += wrap_text(prefix, context.trouble or _STATE_LABELS.get(context.state, context.state), width, "dim")
     return [*lines, EMPTY, *wrap_text(EMPTY, f":pods @{name} lists the pods of all of them", width, "dim")]

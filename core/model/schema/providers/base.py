@@ -12,7 +12,7 @@ from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.components import Components
 from core.model.schema.docker_host import DockerStandaloneHost
 from core.model.schema.machine_names import MachineName
-from core.model.schema.ssh_login import Login
+from core.model.schema.ssh_login import SshLogin
 
 Reach = Literal["floating", "gateway", "bastion", "direct"]
 """How the operator reaches the machines in a cloud's network."""
@@ -52,7 +52,7 @@ class ProviderModel(Declared):
         return ()
 
     @property
-    def logins(self) -> Mapping[Path, Login]:
+    def logins(self) -> Mapping[Path, SshLogin]:
         """The logins of existing machines, by their path in the document."""
         return {}
 
@@ -72,6 +72,6 @@ class ProviderModel(Declared):
         return None
 
     @property
-    def bastion_login(self) -> Login | None:
+    def bastion_login(self) -> SshLogin | None:
         """The login of the bastion through which all machines are reached."""
         return None

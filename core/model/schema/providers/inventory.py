@@ -13,7 +13,7 @@ from core.model.contradiction import Contradiction, repeated
 from core.model.schema.components import Components
 from core.model.schema.providers.base import ProviderModel
 from core.model.schema.secret import ALLOWED, SecretReference
-from core.model.schema.ssh_login import Login, login_contradictions, root_unless_configured
+from core.model.schema.ssh_login import SshLogin, login_contradictions, root_unless_configured
 from core.model.schema.strings import Address, DnsLabel, Line, is_address
 
 
@@ -23,7 +23,7 @@ class _Named(Declared):
     name: DnsLabel | None = None
 
 
-class InventoryMachine(Login, _Named):
+class InventoryMachine(SshLogin, _Named):
     """An existing machine with a pinned host key.
 
     Without `roles` it can have any role; one with only the role `jump` never becomes a node. `jump` names the machine

@@ -16,7 +16,7 @@ from core.model.schema.docker_host import DockerStandaloneHost
 from core.model.schema.machine_names import MachineName, machines
 from core.model.schema.providers.base import Options, ProviderModel, Reach
 from core.model.schema.providers.subnet import subnet_contradictions
-from core.model.schema.ssh_login import Login, login_contradictions
+from core.model.schema.ssh_login import SshLogin, login_contradictions
 from core.model.schema.strings import Address, Line, LoginName, Network, Subnet
 
 _RESERVED = 5
@@ -25,7 +25,7 @@ _RESERVED = 5
 _CHOICES = ("flavor", "image", "key_pair", "availability_zone")
 
 
-class Bastion(Login):
+class Bastion(SshLogin):
     """An existing machine through which the others are reached."""
 
 
@@ -71,11 +71,11 @@ class OpenStack(ProviderModel):
         return self.reach
 
     @property
-    def bastion_login(self) -> Login | None:
+    def bastion_login(self) -> SshLogin | None:
         return self.bastion
 
     @property
-    def logins(self) -> Mapping[Path, Login]:
+    def logins(self) -> Mapping[Path, SshLogin]:
         return {("provider", "bastion"): self.bastion} if self.bastion else {}
 
     def machine_networks(self) -> Iterator[tuple[Path, IPv4Network]]:

@@ -18,7 +18,7 @@ from openstack.connection import Connection
 from openstack.warnings import OpenStackWarning
 
 from core.providers.openstack.client.errors import Busy, translate_error
-from core.providers.openstack.client.login import Login
+from core.providers.openstack.client.login import CloudLogin
 from core.providers.openstack.client.slow_calls import SlowCallNotices
 from core.providers.openstack.client.thread_pool import DaemonThreadPool
 from core.support.backoff import Backoff
@@ -55,7 +55,7 @@ class Calls:
 
     def __init__(
         self,
-        login: Login,
+        login: CloudLogin,
         sleep: Callable[[float], Awaitable[None]] = asyncio.sleep,
         retry_timeout: float = RETRY_TIMEOUT,
     ) -> None:

@@ -14,7 +14,7 @@ _TIMEOUT = 60
 """Seconds that one request may take."""
 
 
-class Login:
+class CloudLogin:
     """A login to a cloud, shared by all its connections.
 
     `cloud` is an entry of clouds.yaml, or `envvars` for the OS_* variables; `timeout` is the limit of one request in

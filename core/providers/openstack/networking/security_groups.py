@@ -17,7 +17,7 @@ from core.providers.openstack.networking.security_rules import (
     TABLE,
     DesiredRule,
     Difference,
-    Source,
+    TrafficSource,
     balancer_sources,
     published_difference,
     published_rules,
@@ -141,14 +141,14 @@ class SecurityGroups:
     def _difference(
         self, spec: RoleSpec, group: SecurityGroup, infrastructure: Infrastructure, network: str
     ) -> Difference:
-        def sources(source: Source) -> Sequence[str]:
-            if source is Source.OPERATORS:
+        def sources(source: TrafficSource) -> Sequence[str]:
+            if source is TrafficSource.OPERATORS:
                 return self._provider.access
-            if source is Source.NETWORK:
+            if source is TrafficSource.NETWORK:
                 return (network,)
-            if source is Source.BALANCERS:
+            if source is TrafficSource.BALANCERS:
                 return balancer_sources(self._provider.load_balancer_provider, network, self._provider.public_access)
-            part = _MEMBERS if source is Source.MEMBERS else "control-plane"
+            part = _MEMBERS if source is TrafficSource.MEMBERS else "control-plane"
             source_group = infrastructure.group(self._name(spec.component, part))
             return (source_group.id,) if source_group else ()
 

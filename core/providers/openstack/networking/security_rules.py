@@ -21,7 +21,7 @@ PUBLISHED = "gondolier: published"
 OWN = "gondolier: "
 
 
-class Source(StrEnum):
+class TrafficSource(StrEnum):
     """The sources of allowed traffic."""
 
     OPERATORS = "operators"
@@ -39,26 +39,26 @@ class AllowedTraffic:
     protocol: str
     first: int | None
     last: int | None
-    source: Source
+    source: TrafficSource
 
 
-_SSH = AllowedTraffic("SSH", "tcp", 22, 22, Source.OPERATORS)
-_SSH_INSIDE = AllowedTraffic("SSH through a gateway", "tcp", 22, 22, Source.NETWORK)
+_SSH = AllowedTraffic("SSH", "tcp", 22, 22, TrafficSource.OPERATORS)
+_SSH_INSIDE = AllowedTraffic("SSH through a gateway", "tcp", 22, 22, TrafficSource.NETWORK)
 
 _NODE = (
     _SSH,
-    AllowedTraffic("path MTU and reachability", "icmp", None, None, Source.MEMBERS),
-    AllowedTraffic("kubelet", "tcp", 10250, 10250, Source.CONTROL_PLANE),
-    AllowedTraffic("etcd", "tcp", 2379, 2380, Source.MEMBERS),
+    AllowedTraffic("path MTU and reachability", "icmp", None, None, TrafficSource.MEMBERS),
+    AllowedTraffic("kubelet", "tcp", 10250, 10250, TrafficSource.CONTROL_PLANE),
+    AllowedTraffic("etcd", "tcp", 2379, 2380, TrafficSource.MEMBERS),
     # A machine listens there only while it copies a program to another one.
-    AllowedTraffic("programs", "tcp", PROGRAMS_PORT, PROGRAMS_PORT, Source.MEMBERS),
+    AllowedTraffic("programs", "tcp", PROGRAMS_PORT, PROGRAMS_PORT, TrafficSource.MEMBERS),
 )
 
 TABLE: Mapping[Role, tuple[AllowedTraffic, ...]] = {
     "control-plane": (
         *_NODE,
-        AllowedTraffic("Kubernetes API", "tcp", 6443, 6443, Source.MEMBERS),
-        AllowedTraffic("Kubernetes API", "tcp", 6443, 6443, Source.OPERATORS),
+        AllowedTraffic("Kubernetes API", "tcp", 6443, 6443, TrafficSource.MEMBERS),
+        AllowedTraffic("Kubernetes API", "tcp", 6443, 6443, TrafficSource.OPERATORS),
     ),
     "worker": _NODE,
     "gateway": _NODE,
@@ -66,15 +66,15 @@ TABLE: Mapping[Role, tuple[AllowedTraffic, ...]] = {
 }
 
 _NODE_METRICS = (
-    AllowedTraffic("metrics of kube-proxy", "tcp", 10249, 10249, Source.MEMBERS),
-    AllowedTraffic("metrics of the kubelet", "tcp", 10250, 10250, Source.MEMBERS),
+    AllowedTraffic("metrics of kube-proxy", "tcp", 10249, 10249, TrafficSource.MEMBERS),
+    AllowedTraffic("metrics of the kubelet", "tcp", 10250, 10250, TrafficSource.MEMBERS),
 )
 
 METRICS: Mapping[Role, tuple[AllowedTraffic, ...]] = {
     "control-plane": (
         *_NODE_METRICS,
-        AllowedTraffic("metrics of the controller manager", "tcp", 10257, 10257, Source.MEMBERS),
-        AllowedTraffic("metrics of the scheduler", "tcp", 10259, 10259, Source.MEMBERS),
+        AllowedTraffic("metrics of the controller manager", "tcp", 10257, 10257, TrafficSource.MEMBERS),
+        AllowedTraffic("metrics of the scheduler", "tcp", 10259, 10259, TrafficSource.MEMBERS),
     ),
     "worker": _NODE_METRICS,
     "gateway": _NODE_METRICS,
@@ -83,16 +83,16 @@ METRICS: Mapping[Role, tuple[AllowedTraffic, ...]] = {
 """What a cluster's pods may reach in addition if it exposes metrics."""
 
 _NODE_PORTS = tuple(
-    AllowedTraffic("load balancers", protocol, 30000, 32767, Source.BALANCERS) for protocol in ("tcp", "udp")
+    AllowedTraffic("load balancers", protocol, 30000, 32767, TrafficSource.BALANCERS) for protocol in ("tcp", "udp")
 )
 """Load balancers connect to node ports."""
 
 OVERLAYS: Mapping[str, AllowedTraffic] = {
-    "calico": AllowedTraffic("pod network", "udp", 4789, 4789, Source.MEMBERS),
-    "flannel": AllowedTraffic("pod network", "udp", 8472, 8472, Source.MEMBERS),
+    "calico": AllowedTraffic("pod network", "udp", 4789, 4789, TrafficSource.MEMBERS),
+    "flannel": AllowedTraffic("pod network", "udp", 8472, 8472, TrafficSource.MEMBERS),
 }
 
-Sources = Callable[[Source], Sequence[str]]
+Sources = Callable[[TrafficSource], Sequence[str]]
 """Resolves a source to networks and group ids."""
 
 

@@ -12,7 +12,7 @@ import pytest
 
 from core.api.live.contexts import LoginEvent, LoginTerminal
 from core.kube.client.contexts import KubeContext
-from core.kube.client.credentials import Login
+from core.kube.client.credentials import ClusterLogin
 from core.kube.client.login import Logins
 from core.support.errors import Trouble
 
@@ -38,7 +38,7 @@ async def events(logins: Logins) -> AsyncIterator[Events]:
         yield followed
 
 
-def login_with(logins: Logins, code: str, **config: Any) -> Login:
+def login_with(logins: Logins, code: str, **config: Any) -> ClusterLogin:
     """The login of a plug-in whose code sets `token`."""
     plugin = {"apiVersion": "v1", "command": sys.executable, "args": ["-c", _FRAME.format(code)], **config}
     login = logins.of(KubeContext("prod", Path(), user={"exec": plugin}))

@@ -17,7 +17,7 @@ from openstack.connection import Connection
 
 from core.model.schema.providers import OpenStack
 from core.providers.openstack.client.calls import Calls
-from core.providers.openstack.client.login import Login
+from core.providers.openstack.client.login import CloudLogin
 from core.providers.openstack.compute.boot_volumes import MAX_POLLS, Volumes, boot_source
 from core.providers.openstack.compute.server_creation import create_server
 from core.providers.openstack.objects.listing import server_row
@@ -114,7 +114,7 @@ async def calls(services: Services) -> AsyncIterator[Calls]:
             network_endpoint_override=f"{url}/network/v2.0",
         )
 
-    client = Calls(cast("Login", SimpleNamespace(cloud="c", connect=connect)))
+    client = Calls(cast("CloudLogin", SimpleNamespace(cloud="c", connect=connect)))
     yield client
     await client.close()
 

@@ -14,7 +14,7 @@ from hypothesis import strategies as st
 
 from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.client.clouds_yaml import first_file
-from core.providers.openstack.client.login import Login
+from core.providers.openstack.client.login import CloudLogin
 from core.support.errors import Refusal
 
 # openstacksdk emits deprecation warnings about itself.
@@ -36,7 +36,7 @@ def clouds(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 async def refusal() -> Refusal:
     """The error message of a call to this cloud."""
-    calls = Calls(Login("mine"))
+    calls = Calls(CloudLogin("mine"))
     with pytest.raises(Refusal) as refused:
         await calls.query(lambda cloud: cloud.compute.servers())
     await calls.close()
@@ -118,7 +118,7 @@ def test_any_file_is_read_or_refused_with_a_fix(content: bytes) -> None:
 
 def login() -> dict[str, Any]:
     """The login fields that Keystone would get."""
-    connection: Any = Login("mine").connect()
+    connection: Any = CloudLogin("mine").connect()
     connection.close()
     auth: dict[str, Any] = connection.config.config["auth"]
     return auth
@@ -157,7 +157,7 @@ def test_what_is_merged_from_an_anchor_counts(clouds: Path) -> None:
 )
 def test_a_microversion_set_for_other_tools_is_ignored(clouds: Path, entry: dict[str, Any]) -> None:
     clouds.write_text(text(**entry))
-    connection: Any = Login("mine").connect()
+    connection: Any = CloudLogin("mine").connect()
     version_request = connection.config._get_version_request("compute", None)
     connection.close()
     assert version_request.default_microversion is None

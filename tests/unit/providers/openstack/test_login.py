@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 import yaml
 
-from core.providers.openstack.client.login import Login
+from core.providers.openstack.client.login import CloudLogin
 from core.support.errors import Refusal
 
 # openstacksdk emits deprecation warnings about itself.
@@ -22,7 +22,7 @@ def login(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, auth: dict[str, str],
     clouds = tmp_path / "clouds.yaml"
     clouds.write_text(yaml.safe_dump({"clouds": {"mine": {"auth": auth, **entry}}}))
     monkeypatch.setenv("OS_CLIENT_CONFIG_FILE", str(clouds))
-    connection: Any = Login("mine", project="other").connect()
+    connection: Any = CloudLogin("mine", project="other").connect()
     plugin = connection.config.get_auth()
     connection.close()
     return {

@@ -12,7 +12,7 @@ from core.providers.openstack.networking.security_rules import (
     PUBLISHED,
     TABLE,
     DesiredRule,
-    Source,
+    TrafficSource,
     published_difference,
     published_rules,
     role_difference,
@@ -24,12 +24,12 @@ NETWORK = "10.76.0.0/24"
 MINE = "203.0.113.7/32"
 
 
-def sources(source: Source) -> Sequence[str]:
+def sources(source: TrafficSource) -> Sequence[str]:
     return {
-        Source.OPERATORS: (MINE,),
-        Source.MEMBERS: ("members-id",),
-        Source.CONTROL_PLANE: ("head-id",),
-        Source.NETWORK: (NETWORK,),
+        TrafficSource.OPERATORS: (MINE,),
+        TrafficSource.MEMBERS: ("members-id",),
+        TrafficSource.CONTROL_PLANE: ("head-id",),
+        TrafficSource.NETWORK: (NETWORK,),
     }[source]
 
 

@@ -39,7 +39,7 @@ class Branch:
         return "" if self.stale_since is None else f"stale {age(now - self.stale_since)}"
 
 
-class Board:
+class EnvironmentStatuses:
     """All branches, in alphabetical order of their environments."""
 
     def __init__(self) -> None:

@@ -27,7 +27,7 @@ Number = Annotated[int, Path(ge=1, le=2**53)]
 
 
 @dataclass
-class Visit:
+class CallerRequest:
     """A request of a caller."""
 
     parts: Parts
@@ -47,14 +47,14 @@ class Visit:
 
 
 @dataclass
-class NamedVisit(Visit):
+class NamedRequest(CallerRequest):
     """A request about the name of an environment, which need not exist."""
 
     name: str
 
 
 @dataclass
-class EnvironmentVisit(NamedVisit):
+class EnvironmentRequest(NamedRequest):
     """A request about an environment that exists."""
 
     record: EnvironmentRecord
@@ -65,44 +65,44 @@ async def _parts(connection: HTTPConnection) -> Parts:
     return parts
 
 
-async def _visit(connection: HTTPConnection) -> Visit:
-    return Visit(await _parts(connection), connection.state.caller)
+async def _caller_request(connection: HTTPConnection) -> CallerRequest:
+    return CallerRequest(await _parts(connection), connection.state.caller)
 
 
 ServerParts = Annotated[Parts, Depends(_parts)]
-Anybody = Annotated[Visit, Depends(_visit)]
+Anybody = Annotated[CallerRequest, Depends(_caller_request)]
 """Anybody with a token: the gate has let no other request through."""
 
 
 def _named(action: str) -> Any:
-    async def check(visit: Anybody, environment: Annotated[EnvironmentName, Path()]) -> NamedVisit:
+    async def check(request: Anybody, environment: Annotated[EnvironmentName, Path()]) -> NamedRequest:
         if action:
-            visit.caller.require(action, environment)
-        visit.service.enter(environment)
-        return NamedVisit(visit.parts, visit.caller, environment)
+            request.caller.require(action, environment)
+        request.service.enter(environment)
+        return NamedRequest(request.parts, request.caller, environment)
 
     return Depends(check)
 
 
 def _existing(action: str) -> Any:
-    async def check(visit: Anybody, environment: Annotated[str, Path(max_length=100)]) -> EnvironmentVisit:
-        record = await visit.service.call(visit.service.environment, visit.caller, environment)
+    async def check(request: Anybody, environment: Annotated[str, Path(max_length=100)]) -> EnvironmentRequest:
+        record = await request.service.call(request.service.environment, request.caller, environment)
         if action:
-            visit.caller.require(action, environment)
-        visit.service.enter(environment)
-        return EnvironmentVisit(visit.parts, visit.caller, environment, record)
+            request.caller.require(action, environment)
+        request.service.enter(environment)
+        return EnvironmentRequest(request.parts, request.caller, environment, record)
 
     return Depends(check)
 
 
-Viewer = Annotated[EnvironmentVisit, _existing("view")]
-Planner = Annotated[EnvironmentVisit, _existing("plan")]
-Member = Annotated[EnvironmentVisit, _existing("")]
+Viewer = Annotated[EnvironmentRequest, _existing("view")]
+Planner = Annotated[EnvironmentRequest, _existing("plan")]
+Member = Annotated[EnvironmentRequest, _existing("")]
 """Somebody with any permission in the environment; the route, or the admission of its task, checks which."""
 
-Author = Annotated[NamedVisit, _named("plan")]
-Stranger = Annotated[NamedVisit, _named("")]
-"""The same for an environment that may not exist yet, or any more."""
+Author = Annotated[NamedRequest, _named("plan")]
+MaybeNewEnvironment = Annotated[NamedRequest, _named("")]
+"""Anybody with a token, about an environment that may not exist yet, or any more."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -112,18 +112,18 @@ class Submission:
     key: str | None
     digest: str
 
-    async def repeated(self, visit: NamedVisit) -> Task | None:
+    async def repeated(self, request: NamedRequest) -> Task | None:
         """The task that the same request has got before."""
-        return await visit.call(admission.repeated, self._request(visit))
+        return await request.call(admission.repeated, self._admission_request(request))
 
-    async def submit(self, visit: NamedVisit, order: Order, cool_down: float = 0.0) -> Task:
-        request = self._request(visit, cool_down)
-        task = await self.repeated(visit) or await admission.submit(visit.service, request, order)
-        visit.parts.queue_changed.set()
+    async def submit(self, request: NamedRequest, order: Order, cool_down: float = 0.0) -> Task:
+        submitted = self._admission_request(request, cool_down)
+        task = await self.repeated(request) or await admission.submit(request.service, submitted, order)
+        request.parts.queue_changed.set()
         return task
 
-    def _request(self, visit: NamedVisit, cool_down: float = 0.0) -> admission.Request:
-        return admission.Request(visit.caller, visit.name, self.key, self.digest, cool_down)
+    def _admission_request(self, request: NamedRequest, cool_down: float = 0.0) -> admission.Request:
+        return admission.Request(request.caller, request.name, self.key, self.digest, cool_down)
 
 
 _KEY = "A request with the key of an earlier one gets that one's task, instead of a new one."
