@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from core.engine.step import Change
+from core.support.spelling import counted
 
 MAX_SUBJECTS = 5
 
@@ -27,7 +28,7 @@ ACTION_SYMBOLS = {
 
 def describe_count(changes: Sequence[Change]) -> str:
     """The number of changes as text: "1 change", "3 changes"."""
-    return "1 change" if len(changes) == 1 else f"{len(changes)} changes"
+    return counted(len(changes), "change")
 
 
 def summarise(changes: Sequence[Change]) -> str:
@@ -66,7 +67,7 @@ def diff_text(changes: Sequence[Change]) -> str:
     """All changes with their diffs, as shown in plans; the content of secrets is hidden."""
     lines = [line for change in changes for line in _lines(change)]
     omitted = len(lines) - MAX_LINES
-    return "\n".join([*lines[:MAX_LINES], *([f"… {omitted} more lines"] if omitted > 0 else [])])
+    return "\n".join([*lines[:MAX_LINES], *([f"… {counted(omitted, 'more line')}"] if omitted > 0 else [])])
 
 
 def _lines(change: Change) -> Iterator[str]:

@@ -1,4 +1,4 @@
-"""Suggests the name that a user may have meant."""
+"""Words of messages: the name that a user may have meant, and nouns after numbers."""
 
 from __future__ import annotations
 
@@ -22,3 +22,8 @@ def name_advice(word: str, names: Iterable[str], heading: str) -> str:
     known = list(names)
     listed = ", ".join([*known[:10], f"and {len(known) - 10} more"] if len(known) > 12 else known)
     return " – ".join(filter(None, (f"{heading}: {listed or 'none'}", did_you_mean(word, known))))
+
+
+def counted(number: int, noun: str) -> str:
+    """A number with a noun whose plural adds an s: "1 pod", "3 pods"."""
+    return f"{number} {noun}" + ("" if number == 1 else "s")

@@ -23,6 +23,7 @@ from core.model.ports.endpoint import Endpoint
 from core.model.schema.pod import KubernetesPod
 from core.support.deadlines import Deadline
 from core.support.errors import Refusal, Trouble
+from core.support.spelling import counted
 from core.workloads.pods.actions import RunOnNode, restart_containers
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.endpoints import pod_endpoints
@@ -83,7 +84,7 @@ class ManagedCluster:
         uid = live["metadata"]["uid"]
         before = await scale(cluster, "ReplicationController", NAMESPACE, name, size, uid=uid)
         await self._wait_for_size(cluster, name, size)
-        return f"ReplicationController {name}: scaled from {before} to {size} replicas, all ready"
+        return f"ReplicationController {name}: scaled from {before} to {counted(size, 'replica')}, all ready"
 
     async def delete_pods(self, labels: str) -> str:
         """Delete the pods in namespace `default` that match a label selector; controllers recreate theirs."""
@@ -95,7 +96,11 @@ class ManagedCluster:
         names = sorted(row.metadata.name for row in pods)
         deletions = (cluster.delete(paths.pod(NAMESPACE, pod.metadata.name), uid=pod.metadata.uid) for pod in pods)
         await asyncio.gather(*deletions)
-        return f"{len(names)} pods deleted: {', '.join(names)}" if names else f"no pod has the labels {selector}"
+        return (
+            f"{counted(len(names), 'pod')} deleted: {', '.join(names)}"
+            if names
+            else f"no pod has the labels {selector}"
+        )
 
     async def create_service(self, pod: str, application: str) -> Sequence[Endpoint]:
         """Create or update the service of one application of a declared pod; existing ports are kept.
@@ -158,7 +163,8 @@ class ManagedCluster:
                 fields = f"metadata.name={name}"
                 await wait_until(cluster, _CONTROLLERS, ReplicationControllerRow, reached, fields=fields)
         except TimeoutError:
-            what = f"ReplicationController {name} does not have {size} ready replicas after {self.patience:.0f} s"
+            replicas = counted(size, "ready replica")
+            what = f"ReplicationController {name} does not have {replicas} after {self.patience:.0f} s"
             raise Trouble(what, where=self.site.name, fix="check the status of its pods") from None
 
     async def _find_managed(self, cluster: Cluster, kind: str, name: str) -> Object | None:

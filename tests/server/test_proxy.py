@@ -145,7 +145,7 @@ async def test_the_consoles_operations_go_through_it(server: Server, admin: Api)
         forward = await backend.live.forward(pod, 80)
         assert (await asyncio.to_thread(requests.get, forward.url, timeout=30)).ok
         *_, finished = [update async for update in backend.live.perform("restart-instance", [pod])]
-        assert finished == Finished(f"1 containers of {pod.name} restarted", 1, 0)
+        assert finished == Finished(f"1 container of {pod.name} restarted", 1, 0)
         with pytest.raises(Refusal, match="you may not"):
             await backend.live.check_allowed("delete", [Target(ALPHA, DEPLOYMENT, "web", "default")])
 

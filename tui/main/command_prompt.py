@@ -15,6 +15,7 @@ from tui.widgets.background_work import start_opening, start_worker
 from tui.widgets.messages import Notice
 from tui.widgets.notice_line import NoticeLine
 from tui.widgets.strip_line import StripLine
+from tui.widgets.text import format_count
 
 if TYPE_CHECKING:
     from tui.main.commands import Commands
@@ -91,7 +92,8 @@ class CommandPrompt:
             self._screen.show_notice(Notice("no bookmarks yet: press B in a table to add one", "unknown"))
             return
         choices = [
-            Choice(f"workspace {name}", name, f"workspace, {len(views)} views") for name, views in workspaces.items()
+            Choice(f"workspace {name}", name, f"workspace, {format_count(len(views), 'view')}")
+            for name, views in workspaces.items()
         ]
         choices += [Choice(text, f":{text}") for text in bookmarks]
         chosen = await self._screen.app.push_screen_wait(

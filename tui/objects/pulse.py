@@ -16,7 +16,7 @@ from tui.state.contexts import OpenContext
 from tui.state.statuses import Branch
 from tui.widgets.glyphs import TONE_OF, Glyphs, State
 from tui.widgets.health import component_state, condition_state, environment_label, environment_state
-from tui.widgets.text import EMPTY, Line, Span, cell, fit, shorten, spread
+from tui.widgets.text import EMPTY, Line, Span, cell, fit, format_count, shorten, spread
 
 _ORDER: tuple[State, ...] = ("failed", "degraded", "working", "ready", "unknown", "stale")
 _BAR = 12
@@ -113,7 +113,7 @@ def _nodes(branch: Branch, cluster: ComponentStatus, now: float, glyphs: Glyphs)
     if not cluster.nodes:
         return (*prefix, Span("no nodes yet   ", "dim"))
     if cluster.seen == 0:
-        return (*prefix, Span(f"{len(cluster.nodes)} nodes, not checked yet   ", "dim"))
+        return (*prefix, Span(f"{format_count(len(cluster.nodes), 'node')}, not checked yet   ", "dim"))
     ready = sum(node.ready for node in cluster.nodes)
     cordoned = sum(node.ready and bool(node.note) for node in cluster.nodes)
     cordoned_note = Span(f", {cordoned} cordoned" if cordoned else "", "warn")

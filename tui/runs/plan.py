@@ -128,7 +128,8 @@ def _changes(step: PlanStep, opened: bool, width: int, glyphs: Glyphs) -> Iterat
     yield from (PlanRow(line, step.id) for line in visible_lines)
     if len(visible_lines) < len(lines):
         yield PlanRow(
-            (Span(f"        {glyphs.ellipsis} {len(lines) - len(visible_lines)} more lines", "dim"),), step.id
+            (Span(f"        {glyphs.ellipsis} {format_count(len(lines) - len(visible_lines), 'more line')}", "dim"),),
+            step.id,
         )
 
 

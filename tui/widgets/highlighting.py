@@ -10,7 +10,7 @@ from tui.widgets.cells import row_breaks
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.search_query import SearchQuery
 from tui.widgets.terminal_text import clean
-from tui.widgets.text import EMPTY, Line, Span, Tone, plain, split_line, width_of
+from tui.widgets.text import EMPTY, Line, Span, Tone, format_count, plain, split_line, width_of
 
 Syntax = Literal["plain", "yaml", "diff", "describe"]
 
@@ -60,7 +60,12 @@ def reader_heading(title: str, query: SearchQuery | None, match_count: int) -> L
     title_line: Line = (Span(f" {title}", "title"),)
     if query is None:
         return title_line
-    return (*title_line, Span("   find: ", "dim"), Span(query.text, "match"), Span(f"   {match_count} lines", "dim"))
+    return (
+        *title_line,
+        Span("   find: ", "dim"),
+        Span(query.text, "match"),
+        Span(f"   {format_count(match_count, 'line')}", "dim"),
+    )
 
 
 def _plain(text: str) -> Line:

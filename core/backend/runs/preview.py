@@ -11,6 +11,7 @@ from core.cluster.spec.membership import cluster_voters, tolerance
 from core.engine.plan import PlannedStep
 from core.model.environment import Environment
 from core.model.schema.machine_names import machines
+from core.support.spelling import counted
 
 
 def preview_of(
@@ -62,8 +63,4 @@ def _risks(steps: Sequence[PlanStep], quorums: Sequence[Quorum], deployed: Envir
     yield from (text for step in steps for text in step.advice)
     unseen = [step.id for step in steps if step.trouble]
     if unseen:
-        yield f"{_counted(len(unseen), 'step')} could not be probed: the plan may be longer, and lose more"
-
-
-def _counted(number: int, noun: str) -> str:
-    return f"{number} {noun}" + ("" if number == 1 else "s")
+        yield f"{counted(len(unseen), 'step')} could not be probed: the plan may be longer, and lose more"

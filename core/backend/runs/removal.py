@@ -15,6 +15,7 @@ from core.store.keys import delete_keys, discard_directory
 from core.store.store import Store
 from core.store.trash import RETENTION_DAYS, Trash
 from core.support.errors import Trouble
+from core.support.spelling import counted
 
 
 def removal_lines(records: Records, environment: str) -> list[str]:
@@ -22,7 +23,7 @@ def removal_lines(records: Records, environment: str) -> list[str]:
     if place := _place(records, environment):
         return [f"environment {environment} has pods, volume claims with data, and other objects in {place}"]
     names = [machine.name for machine in records.store.machines.list(environment)]
-    machines = f"{len(names)} machines: {', '.join(names)}" if names else "no machines"
+    machines = f"{counted(len(names), 'machine')}: {', '.join(names)}" if names else "no machines"
     trash_note = (
         f"its keys and snapshots stay in the trash for {RETENTION_DAYS} days; "
         "only an export or a backup keeps them longer"

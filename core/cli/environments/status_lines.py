@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from core.api.status import NOTICES, ComponentStatus, EnvironmentStatus, InstanceStatus, UsageStatus
 from core.cli.output import columns
 from core.support.periods import age_text
+from core.support.spelling import counted
 
 _GLYPHS = {"True": "●", "False": "✖", "Unknown": "·"}
 
@@ -45,7 +46,7 @@ def _component(component: ComponentStatus) -> list[str]:
 
 def _restarts(instance: InstanceStatus) -> str:
     last = instance.restarted_seconds
-    return f"{instance.restarts} restarts" + ("" if last is None else f" ({age_text(last)} ago)")
+    return counted(instance.restarts, "restart") + ("" if last is None else f" ({age_text(last)} ago)")
 
 
 def usage_lines(usages: Iterable[UsageStatus]) -> list[str]:

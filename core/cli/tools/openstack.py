@@ -20,6 +20,7 @@ from core.cli.output import columns, confirm, prompt, say
 from core.cli.prompts import at_terminal
 from core.cli.running import REFUSED, json_option, print_json, print_result, run, stop
 from core.model.schema.versions import VERSIONS
+from core.support.spelling import counted
 
 if TYPE_CHECKING:
     from core.api.home.orphans import Orphan
@@ -73,7 +74,9 @@ def _report(text: str, level: str = "info") -> None:
 
 def _confirmed(orphans: Sequence[Orphan], *, volumes: bool) -> bool:
     """Whether the user wants them removed: on a terminal, each environment's name must be typed."""
-    names = ", ".join(f"{orphan.environment} ({orphan.id}, {len(orphan.objects)} objects)" for orphan in orphans)
+    names = ", ".join(
+        f"{orphan.environment} ({orphan.id}, {counted(len(orphan.objects), 'object')})" for orphan in orphans
+    )
     claims = " and the volumes of their claims" if volumes else ""
     if not at_terminal():
         return confirm(f"Remove {names}{claims}?")
@@ -122,7 +125,10 @@ def image(directory: Path, minors: Sequence[str], *, arch: str, system: str, bui
     if build and shutil.which(BUILDER) is None:
         stop(REFUSED, f"refused: {BUILDER} is not installed – pip install diskimage-builder, or leave out --build")
     image_build = run(lambda backend: backend.artifacts.image(directory, minors or VERSIONS, arch, system))
-    say(f"{directory}: {len(image_build.artifacts)} artifacts baked, {', '.join(image_build.artifacts)}", err=as_json)
+    say(
+        f"{directory}: {counted(len(image_build.artifacts), 'artifact')} baked, {', '.join(image_build.artifacts)}",
+        err=as_json,
+    )
     file = directory / f"gondolier-{system}.qcow2"
     if build:
         _build(directory, as_json=as_json)

@@ -36,7 +36,7 @@ from core.cli.running import (
 from core.opening import open_index
 from core.simulator.faults import KINDS, FaultKind, Value
 from core.support.errors import NotFound, Trouble
-from core.support.spelling import did_you_mean, name_advice
+from core.support.spelling import counted, did_you_mean, name_advice
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
@@ -178,7 +178,7 @@ async def _active() -> list[dict[str, Any]]:
 def _fault_row(fault: dict[str, Any]) -> list[str]:
     target = "/".join(part for part in (fault["environment"], fault["machine"], fault["pod"]) if part)
     parameters = " ".join(f"{name}={_format_value(value)}" for name, value in fault["parameters"].items())
-    times = "" if fault["left"] is None else f"{fault['left']} times"
+    times = "" if fault["left"] is None else counted(fault["left"], "time")
     seconds = "" if fault["until"] is None else f"{max(0.0, fault['until'] - time.time()):.0f} s"
     return [str(fault["id"]), fault["kind"], target, parameters, " ".join(part for part in (times, seconds) if part)]
 
@@ -294,10 +294,10 @@ def load(target: str, nodes: int, pods: int, *, updates: float, ends: bool, as_j
     environment, _, cluster = target.partition("/")
     if ends:
         removed = _run(_ask_cluster("unload", environment, cluster))
-        print_result(f"{removed} nodes removed, with their pods", as_json=as_json, nodes=removed)
+        print_result(f"{counted(removed, 'node')} removed, with their pods", as_json=as_json, nodes=removed)
         return
     created = _run(_ask_cluster("load", environment, cluster, nodes=nodes, pods=pods, rate=updates))
-    message = f"{created} pods on {nodes} nodes, {updates:g} changes a second"
+    message = f"{counted(created, 'pod')} on {counted(nodes, 'node')}, {updates:g} changes a second"
     print_result(message, as_json=as_json, nodes=nodes, pods=created, updates=updates)
 
 

@@ -15,6 +15,7 @@ from core.kube.client.api import Cluster
 from core.kube.rows import AnyRow
 from core.machines.ssh.connection import Connection
 from core.support.errors import Trouble
+from core.support.spelling import counted
 
 _PREFIX = "/registry/secrets/"
 
@@ -43,7 +44,7 @@ def reencryption_step(context: ClusterContext) -> Step:
         secrets = await api.list("/api/v1/secrets", AnyRow)
         await asyncio.gather(*(_rewrite(api, secret) for secret in secrets))
         ambiguous = False
-        report(f"encrypted {len(secrets)} Secrets with {write_key.name}")
+        report(f"encrypted {counted(len(secrets), 'Secret')} with {write_key.name}")
 
     return context.step("secrets", "encrypt all Secrets with the key in use", probe, apply, deadline=1800)
 

@@ -20,6 +20,7 @@ from core.cluster.spec.layout import Node
 from core.cluster.spec.pki import RENEW_BEFORE, Pki
 from core.cluster.templates import TEMPLATES
 from core.support.errors import Trouble, Unknown
+from core.support.spelling import counted
 
 _SCRIPT = TEMPLATES.joinpath("certificates.sh").read_text(encoding="utf-8")
 _SSH_TIMEOUT = 6.0
@@ -87,7 +88,7 @@ def certificates_condition(
         return ConditionStatus("CertificatesValid", "False", "Expired", f"{first.name} expired on {date}: {fix}")
     days = int((first.ends - now) // 86400)
     if expires_soon(first, now):
-        message = f"{first.name} expires on {date}, in {days} days: {fix}"
+        message = f"{first.name} expires on {date}, in {counted(days, 'day')}: {fix}"
         return ConditionStatus("CertificatesValid", "True", "EndingSoon", message)
     message = f"the first certificate expires on {date}"
     if unfinished:

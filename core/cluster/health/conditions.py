@@ -30,6 +30,7 @@ from core.cluster.volumes.local import local_volumes
 from core.engine.step import Change
 from core.machines.ssh.connection import Connection
 from core.support.errors import Trouble, Unknown
+from core.support.spelling import counted
 
 CHECK_TIMEOUT = 10.0
 """Seconds after which one check of a status counts as not answered."""
@@ -217,7 +218,7 @@ def _etcd_condition(members: Sequence[Member], desired: set[str]) -> ConditionSt
         message = f"voters are {names}, but should be {', '.join(sorted(desired))}"
         return ConditionStatus("EtcdHealthy", "False", "WrongVoters", message)
     leader = next((member.name for member in members if member.leader), "none")
-    message = f"{len(voters)} voters, tolerates the loss of {tolerance(len(voters))}, leader {leader}"
+    message = f"{counted(len(voters), 'voter')}, tolerates the loss of {tolerance(len(voters))}, leader {leader}"
     return ConditionStatus("EtcdHealthy", "True", "QuorumComplete", message)
 
 

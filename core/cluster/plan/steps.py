@@ -31,6 +31,7 @@ from core.machines.steps import Verify
 from core.model.schema.secret import Credentials
 from core.support.backoff import Backoff
 from core.support.errors import Unknown
+from core.support.spelling import counted
 
 
 def _gateway_state(blueprint: Blueprint, node: Node) -> DesiredState:
@@ -161,7 +162,7 @@ def objects_step(
         cluster = await context.api()
         for manifest in manifests():
             await cluster.apply(manifest)
-        report(f"{title}: applied {len(changes)} objects")
+        report(f"{title}: applied {counted(len(changes), 'object')}")
 
     return context.step(phase, title, probe, apply, requires=frozenset(requires), deadline=120)
 

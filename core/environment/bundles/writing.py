@@ -25,6 +25,7 @@ from core.store.secrets import read_secret
 from core.store.settings import read_settings
 from core.support.errors import Refusal
 from core.support.scratch import scratch_directory
+from core.support.spelling import counted
 
 
 async def make_bundle(context: EnvironmentContext, file: Path, options: BundleOptions, report: Report) -> str:
@@ -50,11 +51,11 @@ async def make_bundle(context: EnvironmentContext, file: Path, options: BundleOp
         with open_private_file(file) as stream:
             await asyncio.to_thread(write_bundle, stream, index, files)
     digest = await asyncio.to_thread(file_digest, file)
-    packages = (
-        f"{sum(name.endswith('.deb') for name in files)} packages of {index.system}" if index.system else "no packages"
-    )
-    counts = f"{len(downloads.artifacts)} programs, {len(downloads.images)} images and {packages} for {options.arch}"
-    counts = f"{len(charts)} {'chart' if len(charts) == 1 else 'charts'}, {counts}" if charts else counts
+    debs = sum(name.endswith(".deb") for name in files)
+    packages = f"{counted(debs, 'package')} of {index.system}" if index.system else "no packages"
+    programs, images = counted(len(downloads.artifacts), "program"), counted(len(downloads.images), "image")
+    counts = f"{programs}, {images} and {packages} for {options.arch}"
+    counts = f"{counted(len(charts), 'chart')}, {counts}" if charts else counts
     return f"{file}: {counts}, {file.stat().st_size / 1e6:.0f} MB\nSHA-256 {digest}"
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 import time
 from dataclasses import dataclass
 from pathlib import Path
@@ -135,5 +136,11 @@ async def describe_newer_objects(cluster: ClusterContext, target: Target) -> str
         kinds = await newer_objects(cluster, revision_of(Path(target.snapshot)))
     except Trouble as trouble:
         return f"what was created since cannot be counted: {trouble}"
-    counted = ", ".join(f"{count} {kind}" for kind, count in kinds.most_common())
+    counted = ", ".join(f"{count} {_singular(kind) if count == 1 else kind}" for kind, count in kinds.most_common())
     return f"created since, and lost: {counted or 'nothing'}"
+
+
+def _singular(resource: str) -> str:
+    if resource.endswith("ies"):
+        return f"{resource.removesuffix('ies')}y"
+    return resource.removesuffix("es") if resource.endswith("sses") else re.sub(r"(?<!s)s$", "", resource)

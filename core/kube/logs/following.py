@@ -19,6 +19,7 @@ from core.kube.rows import PodRow
 from core.kube.rows.status_text import pod_finished
 from core.support.backoff import Backoff
 from core.support.errors import Trouble, Unreachable
+from core.support.spelling import counted
 
 # Each batch is one network read: a slow reader pauses the streams instead of filling the memory.
 _QUEUE = 64
@@ -183,7 +184,7 @@ class _Follower:
             ]
         free = max(0, MAX_STREAMS - len(self.tasks))
         if rest := log_sources[free:]:
-            affected = f"this and {len(rest) - 1} other containers are" if rest[1:] else "this container is"
+            affected = f"this and {counted(len(rest) - 1, 'other container')} are" if rest[1:] else "this container is"
             reason = f"{affected} not read: the limit is {MAX_STREAMS} containers"
             await self._send([LogLost(rest[0].name, rest[0].container, reason, rest[0].namespace)])
         self._streams.update(source.pod.metadata.uid for source in log_sources[:free])

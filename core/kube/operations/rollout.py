@@ -15,6 +15,7 @@ from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
 from core.kube.objects.editing import path_of, read_object
 from core.support.errors import Refusal
+from core.support.spelling import counted
 
 _RESTARTED = "kubectl.kubernetes.io/restartedAt"
 _REVISION = "deployment.kubernetes.io/revision"
@@ -121,7 +122,7 @@ def _deployment_text(name: str, spec: Object, status: Object) -> str:
     if updated < desired:
         return f"{name}: {updated} of {desired} replicas have the latest revision"
     if (old := status.get("replicas", 0) - updated) > 0:
-        return f"{name}: {old} old replicas are still terminating"
+        return f"{name}: {old} old {'replica is' if old == 1 else 'replicas are'} still terminating"
     if available < desired:
         return f"{name}: {available} of {desired} replicas are available"
     return f"{name}: complete, {available} of {desired} replicas are available"
@@ -147,10 +148,10 @@ def _daemon_text(name: str, status: Object) -> str:
     desired = status.get("desiredNumberScheduled", 0)
     updated, available = status.get("updatedNumberScheduled", 0), status.get("numberAvailable", 0)
     if updated < desired:
-        return f"{name}: {updated} of {desired} nodes have the latest revision"
+        return f"{name}: {updated} of {counted(desired, 'node')} have the latest revision"
     if available < desired:
-        return f"{name}: the pod is available on {available} of {desired} nodes"
-    return f"{name}: complete on {desired} nodes"
+        return f"{name}: the pod is available on {available} of {counted(desired, 'node')}"
+    return f"{name}: complete on {counted(desired, 'node')}"
 
 
 def _stuck(status: Object) -> str:

@@ -13,6 +13,7 @@ from core.model.schema.pod import Autoscaled, KubernetesPod
 from core.model.schema.providers import ProviderModel
 from core.model.schema.registry import registry_contradictions
 from core.model.schema.scope import Protocol
+from core.support.spelling import counted
 
 
 def pod_contradictions(pod: KubernetesPod, base_path: Path) -> Iterator[Contradiction]:
@@ -90,7 +91,7 @@ def _port_paths(first: Path, second: Path) -> tuple[Path, ...]:
 def _check_workload(pod: KubernetesPod, base_path: Path) -> Iterator[Contradiction]:
     path, about = (*base_path, "workload"), ((*base_path, "replicas"),)
     if pod.workload == "Pod" and pod.min_replicas > 0:
-        actual = f"Pod with {pod.min_replicas} replicas"
+        actual = f"Pod with {counted(pod.min_replicas, 'replica')}"
         yield Contradiction(path, actual, "Deployment or ReplicationController; a bare Pod has replicas: 0", about)
     if pod.workload not in (None, "Pod") and pod.replicas == 0:
         yield Contradiction(path, f"{pod.workload} with replicas: 0", "Pod, the only workload for 0 replicas", about)

@@ -15,6 +15,7 @@ from core.model.schema.machine_names import potential_machines
 from core.model.schema.name_patterns import name_collision
 from core.model.schema.providers import ProviderModel
 from core.model.schema.registry import registry_contradictions
+from core.support.spelling import counted
 
 _BLOCKS: dict[Network, int] = {"calico": 26, "flannel": 24}
 """The prefix length of the block of pod addresses that each machine gets."""
@@ -76,7 +77,7 @@ def _check_pod_cidr(cluster: KubernetesCluster, base_path: Path) -> Iterator[Con
     unused_blocks = _UNUSED_BLOCKS[cluster.network]
     capacity = (1 << max(0, block - IPv4Network(cluster.pod_cidr).prefixlen)) - unused_blocks
     if capacity < machines:
-        actual = f"{cluster.pod_cidr}, which has room for {capacity} machines"
+        actual = f"{cluster.pod_cidr}, which has room for {counted(capacity, 'machine')}"
         allowed = f"a range with a /{block} for each of the {machines} machines that the cluster may have"
         allowed += ", and one that Flannel does not use" if unused_blocks else ""
         about = tuple(

@@ -13,6 +13,7 @@ from core.model.schema.docker_host import FIRST_ADDRESS, DockerStandaloneHost
 from core.model.schema.providers import ProviderModel
 from core.model.schema.strings import is_address, is_dns_name
 from core.support.quantities import memory_bytes, nano_processors
+from core.support.spelling import counted
 
 _MIN_NAME_LENGTH = 2
 """For names of containers and volumes: `[a-zA-Z0-9][a-zA-Z0-9_.-]+` (daemon/names/names.go)."""
@@ -52,7 +53,7 @@ def _check_ranges(host: DockerStandaloneHost, base_path: Path, provider: Provide
     network = IPv4Network(host.container_cidr)
     capacity = max(0, network.num_addresses - 1 - FIRST_ADDRESS)
     if capacity < len(host.applications):
-        actual = f"{network}, which has room for {capacity} applications"
+        actual = f"{network}, which has room for {counted(capacity, 'application')}"
         yield Contradiction(containers, actual, f"a range with room for {len(host.applications)}")
     if network.overlaps(IPv4Network(host.bridge_cidr or DEFAULT_BRIDGE_CIDR)):
         actual = f"{network}, which overlaps the range of Docker's bridge, {host.bridge_cidr or DEFAULT_BRIDGE_CIDR}"

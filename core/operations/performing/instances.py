@@ -14,6 +14,7 @@ from core.kube.rows.status_text import pod_ready, pod_summary
 from core.operations.home import NodeAccess
 from core.support.deadlines import Deadline
 from core.support.errors import Refusal, Trouble
+from core.support.spelling import counted
 from core.workloads.pods.actions import container_ids
 from core.workloads.pods.claim_writers import replace_replicas, sole_writer
 from core.workloads.pods.missing_images import PodCondition, wait_for_pods
@@ -71,7 +72,7 @@ async def restart_containers(
     stopped = await nodes.stop_containers(target.cluster, pod)
     if not stopped:
         raise Trouble(f"no container of {target.name} is running on {node}", where=cluster.name)
-    report(f"{stopped} containers of {target.name} stopped on {node}")
+    report(f"{counted(stopped, 'container')} of {target.name} stopped on {node}")
 
     def is_restored(rows: Mapping[str, PodRow]) -> bool:
         row = rows.get(pod.metadata.uid)
@@ -87,7 +88,7 @@ async def restart_containers(
         timeout,
         f"the containers of {target.name} are not ready again",
     )
-    return f"{stopped} containers of {target.name} restarted"
+    return f"{counted(stopped, 'container')} of {target.name} restarted"
 
 
 async def _pod(cluster: Cluster, target: Target) -> PodRow:

@@ -110,8 +110,9 @@ def space_obstacle(directory: Path, machines: int, builds: bool) -> Obstacle | N
     free = shutil.disk_usage(existing).free
     if free >= needed:
         return None
+    demand = "1 machine needs" if machines == 1 else f"{machines} machines need"
     return Obstacle(
-        f"{existing} has {free / _GIGABYTE:.1f} GiB free, {machines} machines need {needed / _GIGABYTE:.0f} GiB",
+        f"{existing} has {free / _GIGABYTE:.1f} GiB free, {demand} {needed / _GIGABYTE:.0f} GiB",
         "free some space, or set GONDOLIER_HOME to a larger file system",
     )
 

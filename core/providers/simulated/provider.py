@@ -20,6 +20,7 @@ from core.simulator.client import Client
 from core.simulator.messages import MachineStatus, Quota, simulator_directory
 from core.support.errors import Trouble
 from core.support.loopback import LOOPBACK, has_loopback_network
+from core.support.spelling import counted
 
 _UNPRIVILEGED = Path("/proc/sys/net/ipv4/ip_unprivileged_port_start")
 _PRIVILEGED_BELOW = 1024
@@ -52,7 +53,7 @@ class SimulatedCloud:
         quota = await self._world.request("quota", Quota, environment=self._environment)
         if quota.limit is None or quota.used + len(specs) <= quota.limit:
             return []
-        message = f"the quota allows {quota.limit} machines: {quota.used} exist, {len(specs)} more needed"
+        message = f"the quota allows {counted(quota.limit, 'machine')}: {quota.used} exist, {len(specs)} more needed"
         return [Obstacle(message, "declare fewer machines or request a higher quota")]
 
     async def machines(self) -> dict[str, CloudMachine]:

@@ -19,6 +19,7 @@ from core.kube.rows import PodRow
 from core.model.schema.pod import KubernetesPod
 from core.support.deadlines import Deadline
 from core.support.errors import Refusal, Trouble
+from core.support.spelling import counted
 from core.workloads.pods.claim_writers import replace_replicas
 from core.workloads.pods.missing_images import PodCondition, wait_for_pods
 from core.workloads.pods.ownership import apply_owned
@@ -133,7 +134,7 @@ async def restart_containers(
     await asyncio.gather(*(_restart(replica, run_on_node, report) for replica in running))
     restarted = PodCondition(partial(_all_restarted, before=before), lambda row: row.metadata.uid in before)
     await _wait(cluster, pod, variables, restarted, timeout=timeout, tenant=SOLE_TENANT)
-    report(f"pod {pod.name}: containers of {len(running)} replicas restarted")
+    report(f"pod {pod.name}: containers of {counted(len(running), 'replica')} restarted")
 
 
 def list_command(uid: str) -> str:
@@ -176,7 +177,7 @@ async def _restart(pod: PodRow, run_on_node: RunOnNode, report: Report) -> None:
     ids = parse_container_ids(listing.stdout, pod)
     if ids:
         await run_on_node(node, stop_command(ids))
-    report(f"stopped {len(ids)} containers of pod {pod.metadata.name} on {node}")
+    report(f"stopped {counted(len(ids), 'container')} of pod {pod.metadata.name} on {node}")
 
 
 async def _replicas(cluster: Cluster, pod: KubernetesPod, tenant: Tenant) -> Sequence[PodRow]:

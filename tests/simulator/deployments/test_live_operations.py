@@ -126,7 +126,7 @@ async def _done(live: LiveApi, action: str, target: Target) -> Finished:
 async def test_containers_are_restarted_on_their_node(lab: Lab) -> None:
     pod = await _pod(lab.backend.live)
     finished = await _done(lab.backend.live, "restart-instance", pod)
-    assert finished.text == f"1 containers of {pod.name} restarted"
+    assert finished.text == f"1 container of {pod.name} restarted"
     assert (await _pod(lab.backend.live)).uid == pod.uid
     await lab.until(is_ready, "web")
 

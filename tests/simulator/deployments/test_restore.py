@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import gzip
+import re
 from collections.abc import Awaitable, Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -119,7 +120,7 @@ def test_a_deleted_namespace_comes_back(home: Path, backup: Path) -> None:
     with_api(home, mistake)
     output = run(home, "restore", str(backup), answer="lab")
     assert "cluster alpha goes back to " in output
-    assert "created since, and lost: 1 namespaces" in output
+    assert re.search(r"created since, and lost: 1 namespace\b", output)
     assert with_api(home, prices) == {"apple": "3"}
     assert with_api(home, lambda api: api.get("/api/v1/namespaces/later")) is None
     asyncio.run(settled(home))

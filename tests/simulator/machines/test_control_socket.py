@@ -74,7 +74,7 @@ async def test_an_exceeded_quota_is_reported_and_refuses_creation(
     specs = [spec(home, "kube-1"), spec(home, "kube-2")]
     assert await cloud.preflight(specs[:1]) == []
     (obstacle,) = await cloud.preflight(specs)
-    assert "the quota allows 1 machines" in obstacle.what
+    assert "the quota allows 1 machine:" in obstacle.what
     await cloud.create(specs[0], quiet)
     with pytest.raises(Refusal, match="already used 1 of 1"):
         await cloud.create(specs[1], quiet)

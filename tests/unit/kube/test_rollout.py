@@ -16,7 +16,7 @@ DONE = {"replicas": 3, "updatedReplicas": 3, "readyReplicas": 3, "availableRepli
     [
         ("Deployment", {}, DONE, "web: complete, 3 of 3 replicas are available"),
         ("Deployment", {"minReadySeconds": 60}, {"availableReplicas": 1}, "web: 1 of 3 replicas are available"),
-        ("Deployment", {}, {"replicas": 4}, "web: 1 old replicas are still terminating"),
+        ("Deployment", {}, {"replicas": 4}, "web: 1 old replica is still terminating"),
         ("Deployment", {"paused": True}, {}, "web: paused, 3 of 3 replicas have the latest revision"),
         ("StatefulSet", {}, DONE, "web: complete, 3 of 3 replicas are ready"),
         ("StatefulSet", {}, {"updatedReplicas": 1}, "web: 1 of 3 replicas have the latest revision"),

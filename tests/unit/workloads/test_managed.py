@@ -40,7 +40,7 @@ async def test_a_replication_controller_can_be_created_replaced_scaled_and_delet
     assert len(world.names(PODS)) == 2
     assert await managed.create_replication_controller(controller(replicas=3)) == "ReplicationController old replaced"
     message = await managed.scale_rc("old", 1)
-    assert message == "ReplicationController old: scaled from 3 to 1 replicas, all ready"
+    assert message == "ReplicationController old: scaled from 3 to 1 replica, all ready"
     assert len(world.names(PODS)) == 1
     assert await managed.delete_replication_controller("old") == "ReplicationController old and its pods were deleted"
     assert (world.names(CONTROLLERS), world.names(PODS)) == ([], [])
