@@ -24,6 +24,7 @@ from core.environment.access.ownership_marks import ownership_of
 from core.environment.access.ssh_keys import host_key, login_key
 from core.environment.artifacts import artifact_cache, open_artifacts
 from core.environment.host_context import HostContext
+from core.environment.layouts import layout_of
 from core.environment.restricted_deployment import AsInstalled, held_nodes, is_usable
 from core.kube.client.api import Cluster
 from core.kube.client.embedded_kubeconfig import API_PORT
@@ -37,7 +38,6 @@ from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.declaration import declared_machines
 from core.model.schema.docker_host import DockerStandaloneHost
 from core.model.schema.machine_names import MachineName
-from core.model.schema.machine_names import machines as machine_names
 from core.model.schema.providers import Kubeconfig
 from core.providers.base import Cloud, CloudMachine, InventoryHost, MachineSpec
 from core.providers.factory import ProviderContext, open_provider
@@ -337,18 +337,7 @@ class EnvironmentContext:
     def layout(self, cluster: KubernetesCluster) -> Layout:
         """The declared machines with their addresses, and surplus machines."""
         records = {record.name: self._with_current_address(record) for record in self.store.machines.list(self.name)}
-        addresses = self._addresses(records)
-        desired = tuple(
-            Node(entry.name, entry.role, entry.index, addresses.get(entry.name), entry.pool)
-            for entry in machine_names(cluster)
-        )
-        names = {node.name for node in desired}
-        surplus = [
-            record for record in records.values() if record.component == cluster.name and record.name not in names
-        ]
-        surplus.sort(key=lambda record: (record.role, record.index), reverse=True)
-        leaving = tuple(Node(record.name, record.role, record.index, record.address) for record in surplus)
-        return Layout(desired, leaving)
+        return layout_of(cluster, records.values(), self._addresses(records))
 
     def _addresses(self, records: dict[str, MachineRecord]) -> dict[str, str]:
         """Known addresses; if this program assigns them, also those of future machines."""

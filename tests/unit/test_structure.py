@@ -9,6 +9,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
 MOST_MODULES = 30
+MOST_LINES = 399
 VAGUE_NAMES = {"found", "one", "it", "thing", "made", "given", "said", "told"}
 
 _SHIPPED = ("core/cluster/agent/", "core/workloads/docker/agent/")
@@ -41,6 +42,12 @@ def variables(file: Path) -> set[str]:
 def test_no_package_has_more_than_thirty_modules() -> None:
     sizes = {dotted(package): len(list(package.glob("*.py"))) - 1 for package in packages()}
     assert {package: size for package, size in sizes.items() if size > MOST_MODULES} == {}
+
+
+def test_each_source_file_has_fewer_than_400_lines() -> None:
+    files = (file for top in ("core", "tui") for file in (ROOT / top).rglob("*.py"))
+    sizes = {str(file.relative_to(ROOT)): len(file.read_bytes().splitlines()) for file in files}
+    assert {file: size for file, size in sizes.items() if size > MOST_LINES} == {}
 
 
 def test_each_package_says_in_two_sentences_what_lives_there() -> None:

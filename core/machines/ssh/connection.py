@@ -5,8 +5,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import shlex
-import shutil
-import tempfile
 import time
 from collections.abc import AsyncGenerator, Iterable
 from contextlib import asynccontextmanager
@@ -26,6 +24,7 @@ from core.machines.ssh.errors import (
     shorten_command,
 )
 from core.machines.ssh.file_operations import FILE_OPERATIONS_SCRIPT, encode_files, encode_upload, file_operation_error
+from core.machines.ssh.forwards import Forwards
 from core.machines.ssh.login_shell import Chunks, prepend_script
 from core.machines.ssh.reading import decode_read, read_command
 from core.machines.ssh.shared import Shared
@@ -82,10 +81,7 @@ class Connection:
         self._channels = asyncio.Semaphore(_CHANNELS)
         self._connecting = asyncio.Lock()
         self._link: SSHClientConnection | None = None
-        self._sockets: dict[str, tuple[SSHClientConnection, Path]] = {}
-        self._ports: dict[tuple[str, int], tuple[SSHClientConnection, int]] = {}
-        self._forwarding = asyncio.Lock()
-        self._directory: Path | None = None
+        self._forwards = Forwards(self._session, self._translate_errors)
         self._refused: tuple[float, LoginRefused] | None = None
 
     @property
@@ -223,40 +219,12 @@ class Connection:
         return self._second
 
     async def forward_socket(self, remote_path: str) -> Path:
-        """Forward a private local socket to a socket on the machine; it is renewed after a lost connection.
-
-        Raises:
-            Unreachable: the machine does not respond.
-        """
-        from core.machines.ssh import transport
-
-        async with self._forwarding:
-            link = await self._session()
-            forwarded = self._sockets.get(remote_path)
-            if forwarded is None or forwarded[0] is not link:
-                path = forwarded[1] if forwarded else self._private_directory() / f"{len(self._sockets)}.sock"
-                async with self._translate_errors(f"forwarding {remote_path}"):
-                    await transport.listen(link, path, remote_path)
-                self._sockets[remote_path] = link, path
-            return self._sockets[remote_path][1]
+        """A private local socket that leads to one on the machine. Raises `Unreachable` if that does not respond."""
+        return await self._forwards.socket(remote_path)
 
     async def forward_port(self, host: str, port: int) -> int:
-        """Forward a local loopback port to a port that the machine can reach; after a lost connection it is renewed
-        with the same number.
-
-        Raises:
-            Unreachable: the machine does not respond.
-        """
-        from core.machines.ssh import transport
-
-        async with self._forwarding:
-            link = await self._session()
-            forwarded = self._ports.get((host, port))
-            if forwarded is None or forwarded[0] is not link:
-                async with self._translate_errors(f"forwarding port {port}"):
-                    local = await transport.listen_port(link, forwarded[1] if forwarded else 0, host, port)
-                self._ports[host, port] = link, local
-            return self._ports[host, port][1]
+        """A loopback port that leads to one that the machine can reach. Raises as `forward_socket` does."""
+        return await self._forwards.port(host, port)
 
     @asynccontextmanager
     async def tcp(
@@ -320,10 +288,7 @@ class Connection:
                     await link.wait_closed()
             except TimeoutError:
                 link.abort()
-        if self._directory is not None:
-            shutil.rmtree(self._directory, ignore_errors=True)
-            self._directory = None
-            self._sockets.clear()
+        self._forwards.remove_sockets()
 
     async def _start(self, script: bytes) -> Process:
         """Start a command; reconnect if the connection turns out to be lost.
@@ -401,8 +366,3 @@ class Connection:
         """The password for sudo, or None if there is none."""
         password = None if self.access.user == "root" else self.access.sudo_password
         return None if password is None else password.encode()
-
-    def _private_directory(self) -> Path:
-        if self._directory is None:
-            self._directory = Path(tempfile.mkdtemp(prefix="gondolier-"))
-        return self._directory

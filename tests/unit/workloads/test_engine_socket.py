@@ -66,7 +66,7 @@ async def test_every_login_with_root_access_can_use_the_engine(new_sshd: SshdMak
 async def test_only_our_own_connection_can_use_the_socket(new_sshd: SshdMaker, socket: Path) -> None:
     connection = Connection(new_sshd(TemporaryUser()).access())
     assert await request_engine(connection) == "1.41"
-    (path,) = (remote_path for remote_path in connection._sockets if "gondolier-docker" in remote_path)
+    (path,) = (remote_path for remote_path in connection._forwards._sockets if "gondolier-docker" in remote_path)
     words = "import socket,sys; s=socket.socket(socket.AF_UNIX); s.connect(sys.argv[1]); print(s.recv(9))"
     other = await asyncio.create_subprocess_exec("/usr/bin/python3", "-c", words, path, user=UID, cwd="/", stdout=PIPE)
     assert (await other.communicate())[0] == b"b''\n"
@@ -99,14 +99,16 @@ async def test_pythons_warnings_are_not_mistaken_for_the_socket(
 async def test_a_new_connection_gets_a_new_socket(new_sshd: SshdMaker, socket: Path) -> None:
     connection = Connection(new_sshd(TemporaryUser()).access())
     assert await request_engine(connection) == "1.41"
-    (first,) = (remote_path for remote_path in connection._sockets if "gondolier-docker" in remote_path)
+    (first,) = (remote_path for remote_path in connection._forwards._sockets if "gondolier-docker" in remote_path)
     assert connection._link
     connection._link.abort()
     async with asyncio.timeout(20):
         while await soon(connection) != "1.41":
             await asyncio.sleep(0.05)
     assert [
-        remote_path for remote_path in connection._sockets if "gondolier-docker" in remote_path and remote_path != first
+        remote_path
+        for remote_path in connection._forwards._sockets
+        if "gondolier-docker" in remote_path and remote_path != first
     ]
     await connection.close()
 
