@@ -1,13 +1,18 @@
-"""`core` uses libraries through their public names; the one undocumented function is in one module."""
+"""`core` uses libraries through their public names; each of the two exceptions is in one module."""
 
 from __future__ import annotations
 
+import ast
 import asyncio
 import json
 import re
 import subprocess
 import sys
+from collections.abc import Iterator
+from importlib import import_module
 from pathlib import Path
+
+from openstack.config import OpenStackConfig
 
 from core.support.racing import staggered_race
 
@@ -31,6 +36,44 @@ def _foreign_private_names(*sources: Path) -> set[str]:
 def _is_defined_in(package: Path, name: str) -> bool:
     definition = re.compile(rf"(?m)\bdef {name}\(|^    {name}: ")
     return any(definition.search(file.read_text(encoding="utf-8")) for file in package.glob("*.py"))
+
+
+def _private_members(definition: ast.ClassDef) -> set[str]:
+    names = {node.name for node in definition.body if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)}
+    names |= {ast.unparse(node.target) for node in definition.body if isinstance(node, ast.AnnAssign)}
+    names |= {ast.unparse(node.targets[0]) for node in definition.body if isinstance(node, ast.Assign)}
+    return {name for name in names if re.match("_[a-zA-Z]", name)}
+
+
+def _overrides(root: Path, package: str) -> Iterator[str]:
+    """The private members that a class of the package defines, and that a base class from elsewhere has."""
+    for file in (root / package).rglob("*.py"):
+        module = ".".join(file.relative_to(root).with_suffix("").parts).removesuffix(".__init__")
+        for node in ast.parse(file.read_bytes()).body:
+            if isinstance(node, ast.ClassDef) and node.bases and (names := _private_members(node)):
+                bases = getattr(import_module(module), node.name).__mro__
+                foreign = {name for base in bases if base.__module__.split(".")[0] != package for name in vars(base)}
+                yield from (f"{module}.{node.name}.{name}" for name in names & foreign)
+
+
+def test_one_class_overrides_a_private_name_of_a_library() -> None:
+    assert set(_overrides(_ROOT, "core")) == {
+        "core.providers.openstack.client.configuration._Reader._load_yaml_json_file"
+    }
+
+
+def test_openstacksdk_reads_its_files_with_the_overridden_method(tmp_path: Path) -> None:
+    asked: list[str] = []
+
+    class Reader(OpenStackConfig):
+        def _load_yaml_json_file(self, filelist: list[str]) -> tuple[str, dict[str, object]]:
+            asked.extend(filelist)
+            return filelist[0], {"clouds": {"mine": {"auth": {}}}}
+
+    clouds, secure = str(tmp_path / "clouds.yaml"), str(tmp_path / "secure.yaml")
+    reader = Reader(config_files=[clouds], secure_files=[secure], load_envvars=False)
+    assert {clouds, secure} <= set(asked)
+    assert "mine" in reader.get_cloud_names()
 
 
 def test_no_private_name_of_a_library_is_used() -> None:
