@@ -141,6 +141,8 @@ async def describe_newer_objects(cluster: ClusterContext, target: Target) -> str
 
 
 def _singular(resource: str) -> str:
+    if " and " in resource:
+        return " or ".join(map(_singular, resource.split(" and ")))
     if resource.endswith("ies"):
         return f"{resource.removesuffix('ies')}y"
     return resource.removesuffix("es") if resource.endswith("sses") else re.sub(r"(?<!s)s$", "", resource)
