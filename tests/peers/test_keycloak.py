@@ -19,7 +19,8 @@ from tests.peers.programs import keycloak, running
 from tests.ports import free_port
 from tests.server.serving import Server, until
 from tests.server.test_logins import make_due
-from tests.simulator.home import PATIENCE, Home
+from tests.simulator.forking import PATIENCE
+from tests.simulator.home import Home
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(900)]
 

@@ -26,7 +26,8 @@ from core.remote.login.stored import ServerLogin, write_login
 from core.server.state.state import State
 from core.server.state.tokens import Rights
 from core.simulator.client import Client
-from tests.simulator.home import PATIENCE, Home
+from tests.simulator.forking import PATIENCE
+from tests.simulator.home import Home
 from tests.simulator.lab import deployed
 
 T = TypeVar("T")

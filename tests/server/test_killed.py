@@ -1,19 +1,18 @@
-"""The server, a task's process or both are killed while a command follows the run; GONDOLIER_CRASH_SEED says when."""
+"""The server, a task's process or both are killed while a command follows the run, at seeded moments."""
 
 from __future__ import annotations
 
 import json
-import os
 import random
 from contextlib import suppress
 
 import psutil  # type: ignore[import-untyped]
 import pytest
 
+from tests.seed import SEED
 from tests.server.serving import LAB, Api, Server, until
-from tests.simulator.home import PATIENCE
+from tests.simulator.forking import PATIENCE
 
-SEED = os.environ.get("GONDOLIER_CRASH_SEED", "0")
 _LINES = 12
 """Fewer than a scaling reports."""
 

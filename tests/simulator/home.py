@@ -6,13 +6,13 @@ import json
 import os
 import subprocess
 import sys
+import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-PATIENCE = 180.0
-"""The timeout of a command in seconds."""
+from tests.simulator.forking import run_forked
 
 
 class Home:
@@ -30,13 +30,14 @@ class Home:
 
     def run(self, *arguments: str, status: int = 0) -> str:
         """Run a command and return its output; asserts the expected exit code."""
-        done = self.start(*arguments)
-        output, _ = done.communicate(timeout=PATIENCE)
-        assert done.returncode == status, f"{' '.join(arguments)} ended with {done.returncode}:\n{output}"
+        with tempfile.NamedTemporaryFile() as file:
+            code = run_forked(arguments, self.environ, Path(file.name), Path(file.name))
+            output = Path(file.name).read_text(encoding="utf-8")
+        assert code == status, f"{' '.join(arguments)} ended with {code}:\n{output}"
         return output
 
     def start(self, *arguments: str) -> subprocess.Popen[str]:
-        """Start a command."""
+        """Start a command in a new interpreter."""
         return subprocess.Popen(
             [sys.executable, "-m", "core", *arguments],
             env=self.environ,

@@ -8,7 +8,8 @@ import sys
 from collections.abc import Mapping
 from contextlib import suppress
 
-from tests.simulator.home import PATIENCE, Home
+from tests.simulator.forking import PATIENCE
+from tests.simulator.home import Home
 
 _LOGIN = "import os, sys; os.login_tty(0); os.execv(sys.executable, [sys.executable, '-m', 'core', *sys.argv[1:]])"
 """Makes the terminal the controlling one, as a shell's is."""

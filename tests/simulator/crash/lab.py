@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import multiprocessing
 import signal
 from collections.abc import Sequence
 from pathlib import Path
@@ -19,12 +18,9 @@ from core.store.keys import keys_directory
 from core.store.store import Store
 from tests.simulator.crash import run
 from tests.simulator.crash.points import Point, Turns
+from tests.simulator.forking import PROCESSES
 from tests.simulator.home import document
 from tests.simulator.lab import Lab, is_ready
-
-_PROCESSES = multiprocessing.get_context("forkserver")
-# Forked from a process that has imported everything already, a run begins within milliseconds.
-_PROCESSES.set_forkserver_preload([run.__name__])
 
 STEP_UNITS = {
     # systemd restarts calico-node together with the containerd that it requires.
@@ -63,7 +59,7 @@ class CrashLab(Lab):
     async def begin(self, action: str, point: Point | None = None) -> int:
         """Run in a process of its own, killed at a point; gives the process's exit code."""
         words = [point.step, point.where, str(point.turn)] if point else []
-        process = _PROCESSES.Process(target=run.main, args=(str(self.home), self.environment, action, *words))
+        process = PROCESSES.Process(target=run.main, args=(str(self.home), self.environment, action, *words))
         process.start()
         await asyncio.to_thread(process.join, 120)
         assert process.exitcode is not None, f"{action} does not end"

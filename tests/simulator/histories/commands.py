@@ -1,8 +1,7 @@
-"""Runs a command in a forked process, which starts within milliseconds and can be killed at a chosen moment."""
+"""Runs a history's commands, and kills them at chosen moments."""
 
 from __future__ import annotations
 
-import multiprocessing
 import os
 import signal
 from collections.abc import Sequence
@@ -11,18 +10,14 @@ from pathlib import Path
 from typing import Any
 
 import core.engine.run
-from core.cli.main import main
 from core.engine.graph_run import Runner
 from core.engine.journal import Journal
 from core.engine.step import Graph
 from tests.simulator.crash.points import Where
 from tests.simulator.crash.run import Watch
-from tests.simulator.home import PATIENCE
+from tests.simulator.forking import run_forked
 
 KILLED = -signal.SIGKILL
-
-_PROCESSES = multiprocessing.get_context("forkserver")
-_PROCESSES.set_forkserver_preload([__name__])
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,33 +35,15 @@ class Result:
 
 def run(home: Path, words: Sequence[str], kill_at: int | None = None) -> Result:
     """Run a command without a terminal, and kill it at its `kill_at`th moment, if it has that many."""
-    process = _PROCESSES.Process(target=_command, args=(home, list(words), kill_at))
-    process.start()
-    process.join(PATIENCE)
-    code = process.exitcode
-    process.kill()
-    stdout, stderr = (path.read_text() for path in _outputs(home))
-    assert code is not None, f"{' '.join(words)} does not end:\n{stdout}{stderr}"
-    return Result(code, stdout, stderr)
-
-
-def _outputs(home: Path) -> tuple[Path, Path]:
-    return home.with_name("stdout"), home.with_name("stderr")
-
-
-def _command(home: Path, words: list[str], kill_at: int | None) -> None:
-    os.environ |= {
+    environ = os.environ | {
         "GONDOLIER_HOME": str(home),
         "GONDOLIER_CONFIG": str(home / "config.toml"),
         "GONDOLIER_CACHE": str(home.with_name("cache")),
         "GONDOLIER_PASSPHRASE": "open sesame",
     }
-    os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
-    for number, path in enumerate(_outputs(home), start=1):
-        os.dup2(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC), number)
-    if kill_at is not None:
-        _Countdown(kill_at).install()
-    main(words, prog_name="gondolier")
+    stdout, stderr = home.with_name("stdout"), home.with_name("stderr")
+    code = run_forked(words, environ, stdout, stderr, None if kill_at is None else _Countdown(kill_at).install)
+    return Result(code, stdout.read_text(), stderr.read_text())
 
 
 class _Countdown(Watch):
