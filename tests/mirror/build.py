@@ -63,9 +63,16 @@ def check_pin(component: Component, version: str) -> None:
         raise BuildError(f"modules/{component.name}/go.mod does not pin v{version}")
 
 
+def compiler_flags(component: Component) -> list[str]:
+    """Return Go's flags: no debug information, which the linker would drop, and one standard library for all."""
+    own = "" if component.inlining else " -l"
+    # The last pattern that matches a package decides (`go help build`).
+    return ["-p", "2", "-trimpath", f"-gcflags=all=-dwarf=false{own}", "-gcflags=std=-dwarf=false"]
+
+
 def go_build(component: Component, version: str, out: Path) -> None:
     """Compile a component's programs into a folder, or fail with the end of the compiler's output."""
-    flags = ["-p", "2", "-trimpath", "-buildvcs=false", "-tags", component.tags]
+    flags = [*compiler_flags(component), "-buildvcs=false", "-tags", component.tags]
     linker = f"-s -w {fill(component.ldflags, version)}"
     command = ["go", "build", *flags, "-ldflags", linker, "-o", f"{out}/", *component.programs.values()]
     # Fewer garbage collections in the compiler, for more memory.

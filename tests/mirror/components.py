@@ -26,7 +26,8 @@ class Component:
     """One Go module under modules/: programs by file name, and the artifacts made of them.
 
     `source` is the release that is really built, where it stands in for the one of the version table. `module` is the
-    folder with the Go module, if it has not the component's name.
+    folder with the Go module, if it has not the component's name. Without `inlining`, a program compiles in two thirds
+    of the time and runs a little slower, which suits those that do little work in the tests.
     """
 
     name: str
@@ -36,9 +37,10 @@ class Component:
     tags: str = ""
     cgo: bool = False
     needs: tuple[str, ...] = ()
-    # No parts of a build's name: the module's files are, and they pin it.
+    # No parts of a build's name: the module's files pin what the programs do.
     source: str = field(default="", repr=False)
     module: str = field(default="", repr=False)
+    inlining: bool = field(default=True, repr=False)
 
 
 def _kubernetes() -> Component:
@@ -116,6 +118,7 @@ def _crictl() -> Component:
         {"crictl": "sigs.k8s.io/cri-tools/cmd/crictl"},
         (Artifact(path, ("crictl",), folder="", sums=f"{file}.sha256", digest_only=True),),
         ldflags="-X sigs.k8s.io/cri-tools/pkg/version.Version=v{v}",
+        inlining=False,
     )
 
 
@@ -130,6 +133,7 @@ def _flannel() -> Component:
         tags=STATIC_TAGS,
         cgo=True,
         needs=("gcc",),
+        inlining=False,
     )
 
 
@@ -182,14 +186,20 @@ COMPONENTS: dict[str, Component] = {
         Component("pause", {"pause": "."}),
         _flannel(),
         _flannel_cni(),
-        Component("coredns", {"coredns": f"{GITHUB}/coredns/coredns"}),
+        Component("coredns", {"coredns": f"{GITHUB}/coredns/coredns"}, inlining=False),
         _calico(),
         # One module, so that Kubernetes' libraries are compiled once for both.
         Component(
-            "metrics-server", {"metrics-server": "sigs.k8s.io/metrics-server/cmd/metrics-server"}, module="addons"
+            "metrics-server",
+            {"metrics-server": "sigs.k8s.io/metrics-server/cmd/metrics-server"},
+            module="addons",
+            inlining=False,
         ),
         Component(
-            "local-path", {"local-path-provisioner": f"{GITHUB}/rancher/local-path-provisioner"}, module="addons"
+            "local-path",
+            {"local-path-provisioner": f"{GITHUB}/rancher/local-path-provisioner"},
+            module="addons",
+            inlining=False,
         ),
         *_of_other_minors(),
     )

@@ -57,7 +57,8 @@ def ensure_programs() -> None:
         return
     with store.new_folder(programs()) as out:
         build.go_build(PROGRAMS, version, out)
-        flags = ("-p", "2", "-trimpath", "-vet=off", "-ldflags", f"-s -w {build.fill(PROGRAMS.ldflags, version)}")
+        linker = f"-s -w {build.fill(PROGRAMS.ldflags, version)}"
+        flags = (*build.compiler_flags(PROGRAMS), "-vet=off", "-ldflags", linker)
         _go("test", "-c", *flags, "-o", str(out / "e2e.test"), "k8s.io/kubernetes/test/e2e")
         source = Path(_go("list", "-m", "-f", "{{.Dir}}", "k8s.io/kubernetes"), "test/images")
         for name in _DATA:
