@@ -14,7 +14,7 @@ from tests.kubernetes.lab import Lab, document, obstacle, registry_running
 
 pytestmark = pytest.mark.kubernetes
 
-_ENVIRONMENTS = {"deployed": "lab", "mini": "mini", "planes": "planes", "years": "years"}
+_ENVIRONMENTS = {"deployed": "lab", "mini": "mini", "planes": "planes", "years": "years", "story": "story"}
 """Which environment a test with this fixture is about."""
 
 

@@ -91,6 +91,17 @@ class Lab:
         )
         return text if completed.returncode or "--json" not in arguments else completed.stdout
 
+    def kill_when(self, arguments: Sequence[str], text: str) -> None:
+        """Start a run, and kill it with SIGKILL as soon as its report has the text."""
+        lines = []
+        with self.start(*arguments) as process:
+            for line in process.stdout or ():
+                lines.append(line)
+                if text in line:
+                    process.kill()
+                    return
+        raise AssertionError(f"the run ended by itself:\n{''.join(lines[-20:])}")
+
     def json(self, *arguments: str) -> Any:
         """What a command prints as JSON."""
         return json.loads(self.run(*arguments, "--json"))

@@ -9,7 +9,6 @@ import os
 import signal
 import sqlite3
 import time
-from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -42,28 +41,14 @@ def mini(lab: Lab) -> Lab:
     return lab
 
 
-def _kill_when(lab: Lab, arguments: tuple[str, ...], matches: Callable[[str], bool]) -> None:
-    """Start a run and kill it, with SIGKILL, as soon as its report says what is waited for."""
-    process = lab.start(*arguments)
-    assert process.stdout is not None
-    lines = []
-    for line in process.stdout:
-        lines.append(line)
-        if matches(line):
-            break
-    process.kill()
-    process.wait(20)
-    assert lines and matches(lines[-1]), f"the run ended by itself:\n{''.join(lines[-20:])}"
-
-
 def test_killed_in_the_bootstrap_of_etcd(mini: Lab) -> None:
-    _kill_when(mini, ("deploy", "mini"), lambda line: "bootstrapping with" in line)
+    mini.kill_when(("deploy", "mini"), "bootstrapping with")
     assert mini.json("status", "mini")["status"] == "deploy failure"
 
 
 def test_the_next_run_converges_and_the_one_after_plans_nothing(mini: Lab) -> None:
     """The run after the first kill is killed as well, while it sets up the control plane."""
-    _kill_when(mini, ("deploy", "mini"), lambda line: "kube-apiserver.service" in line)
+    mini.kill_when(("deploy", "mini"), "kube-apiserver.service")
     mini.run("deploy", "mini")
     beta = mini.component("mini", "beta")
     assert {member["name"] for member in beta["etcd"]["members"]} == {"kube-1", "kube-2", "gateway-1"}
@@ -74,7 +59,7 @@ def test_the_next_run_converges_and_the_one_after_plans_nothing(mini: Lab) -> No
 def test_killed_while_a_worker_leaves(mini: Lab) -> None:
     mini.run("action", "mini/beta", "scale-workers-up")
     assert mini.plan("mini") == []
-    _kill_when(mini, ("action", "mini/beta", "scale-workers-down"), lambda line: "draining kube-3" in line)
+    mini.kill_when(("action", "mini/beta", "scale-workers-down"), "draining kube-3")
     mini.run("deploy", "mini")
     beta = mini.component("mini", "beta")
     assert [node["name"] for node in beta["nodes"]] == ["kube-1", "kube-2", "gateway-1"]
