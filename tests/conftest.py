@@ -10,19 +10,23 @@ import signal
 import pytest
 from hypothesis import HealthCheck, settings
 
+from tests.seed import SEED
+
 # How fast examples are made and tried depends on who else uses the machine.
 settings.register_profile(
-    "default", derandomize=True, deadline=None, max_examples=40, suppress_health_check=[HealthCheck.too_slow]
+    "default", derandomize=not SEED, deadline=None, max_examples=40, suppress_health_check=[HealthCheck.too_slow]
 )
 settings.register_profile("sweep", settings.get_profile("default"), max_examples=200)
-settings.register_profile("unseeded", settings.get_profile("sweep"), derandomize=False)
 settings.load_profile("default")
-pytest_plugins = ["tests.skips"]
+pytest_plugins = ["tests.skips", "tests.tiers"]
 pytest.register_assert_rewrite("tests.outliving", "tests.writers")
 
 
-def pytest_configure() -> None:
-    """The collector looks as seldom as it does in the product's programs."""
+@pytest.hookimpl(tryfirst=True)
+def pytest_configure(config: pytest.Config) -> None:
+    if SEED:
+        config.option.hypothesis_seed = SEED
+    # The collector looks as seldom as it does in the product's programs.
     gc.set_threshold(50_000, 20, 100)
     # No test, and no program that it starts, may connect to a cluster of the person who runs it.
     os.environ["KUBECONFIG"] = os.devnull
@@ -38,5 +42,5 @@ def pytest_collection_finish() -> None:
 
 @pytest.fixture
 def chance() -> random.Random:
-    """Chooses the points at which a run is killed: always the same ones, and others for each GONDOLIER_CRASH_SEED."""
-    return random.Random(os.environ.get("GONDOLIER_CRASH_SEED", ""))
+    """Chooses the points at which a run is killed."""
+    return random.Random(SEED)

@@ -1,4 +1,4 @@
-"""The option `--no-skips`, with which a test fails if it is skipped for want of something."""
+"""The option `--no-skips`, with which a test fails if it is skipped for want of something, and a run if none ran."""
 
 from __future__ import annotations
 
@@ -27,6 +27,14 @@ def pytest_make_collect_report(
     collector: pytest.Collector,
 ) -> Generator[None, pytest.CollectReport, pytest.CollectReport]:
     return _fail_skip((yield), collector.config)
+
+
+def pytest_sessionfinish(session: pytest.Session) -> None:
+    reporter = session.config.pluginmanager.get_plugin("terminalreporter")
+    is_strict = session.config.getoption("--no-skips") and not hasattr(session.config, "workerinput")
+    if is_strict and session.exitstatus == pytest.ExitCode.OK and reporter and not reporter.stats.get("passed"):
+        reporter.write_line("\nno test ran")
+        session.exitstatus = pytest.ExitCode.NO_TESTS_COLLECTED
 
 
 def _fail_skip(report: Report, config: pytest.Config) -> Report:

@@ -1,8 +1,10 @@
-"""`.ci/long` records only what has passed, every long test is in one of its suites, and `--no-skips` fails skips."""
+"""`.ci/long` records only what has passed, every test is in a tier, and `--no-skips` fails skips."""
 
 from __future__ import annotations
 
+import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -10,38 +12,55 @@ import tomllib
 from pathlib import Path
 
 import pytest
+import yaml
+
+from tests import tiers
 
 ROOT = Path(__file__).parents[2]
-TABLE = """
-[engine]
+DEFAULT_FOLDERS = tomllib.loads((ROOT / "pyproject.toml").read_text())["tool"]["pytest"]["ini_options"]["testpaths"]
+TABLE = "".join(
+    f"""
+[{name}]
 minutes = 1
-packages = ["core/engine"]
-tests = ["tests/engine.sh"]
-command = "sh tests/engine.sh"
+command = "echo {name} $GONDOLIER_TEST_SEED $GONDOLIER_TEST_HISTORIES >>../ran; sh {name}.sh"
 """
+    for name in ("conformance", "histories", "kills")
+)
+RENDERER = '#!/bin/sh\ngrep -v "^#" core/kubelet >"$3/conformance.txt"\n'
+"""Stands in for `python -m tests.rendered FOLDER`."""
 
 
 class Project:
-    """A repository with one package and one long suite, which passes."""
+    """A repository with three long suites, which pass; `conformance` has a rendered text."""
 
-    def __init__(self, root: Path) -> None:
-        self.root = root
-        files = {".ci/long.toml": TABLE, "core/engine/run.py": "", "tests/engine.sh": "[ ! -e broken ]"}
-        for name, text in (files | {".gitignore": "*.pyc"}).items():
+    def __init__(self, directory: Path) -> None:
+        self.root = directory / "project"
+        files = {".ci/long.toml": TABLE, ".gitignore": ".venv", ".venv/bin/python": RENDERER, "core/kubelet": "--v=1\n"}
+        for name, text in (files | {f"{suite}.sh": "[ ! -e ../broken-$0 ]" for suite in tomllib.loads(TABLE)}).items():
             self.write(name, text)
-        shutil.copy(ROOT / ".ci/long", root / ".ci/long")
-        subprocess.run(["git", "init", "-q"], cwd=root, check=True)
-        subprocess.run(["git", "add", "."], cwd=root, check=True)
+        (self.root / ".venv/bin/python").chmod(0o755)
+        shutil.copy(ROOT / ".ci/long", self.root / ".ci/long")
+        subprocess.run(["git", "init", "-q"], cwd=self.root, check=True)
 
     def write(self, name: str, text: str = "") -> None:
         (self.root / name).parent.mkdir(parents=True, exist_ok=True)
         (self.root / name).write_text(text)
 
     def long(self, *arguments: str, status: int = 0) -> str:
+        self.write("../ran")
         command = [sys.executable, str(self.root / ".ci/long"), *arguments]
-        process = subprocess.run(command, capture_output=True, text=True, check=False)
+        variables = {"PATH": os.environ["PATH"], "GONDOLIER_TEST_CACHE": str(self.root.with_name("cache"))}
+        process = subprocess.run(command, env=variables, capture_output=True, text=True, check=False)
         assert process.returncode == status, process.stdout + process.stderr
         return process.stdout + process.stderr
+
+    def ran(self, *arguments: str, status: int = 0) -> list[str]:
+        """The suites that a command runs, each with its seed and count."""
+        self.long(*arguments, status=status)
+        return self.root.with_name("ran").read_text().splitlines()
+
+    def due(self) -> list[str]:
+        return [line.split()[0] for line in self.long("--due").splitlines()]
 
 
 @pytest.fixture
@@ -51,66 +70,124 @@ def project(tmp_path: Path) -> Project:
     return Project(tmp_path)
 
 
-def test_a_suite_is_due_until_it_has_passed(project: Project) -> None:
-    assert "no pass is recorded" in project.long("--due")
-    project.long("engine")
-    assert project.long("--due") == ""
+def test_a_suite_is_due_while_its_rendered_text_has_not_passed(project: Project) -> None:
+    assert project.due() == ["conformance"]
+    project.long("conformance")
+    project.write("core/kubelet", "# A comment.\n--v=1\n")
+    assert project.due() == []
+    project.write("core/kubelet", "--v=2\n")
+    assert project.due() == ["conformance"]
 
 
-@pytest.mark.parametrize(
-    ("file", "changed"),
-    [
-        ("core/engine/run.py", "core/engine"),
-        ("core/engine/new/module.py", "core/engine"),
-        ("tests/engine.sh", "tests/engine.sh"),
-        ("core/engine/run.pyc", ""),
-        ("core/engineering/run.py", ""),
-    ],
-)
-def test_a_suite_is_due_again_when_what_it_covers_changes(project: Project, file: str, changed: str) -> None:
-    project.long("engine")
-    project.write(file, "changed")
-    assert project.long("--due").split() == (["engine", "1", "min", "changed:", changed] if changed else [])
+def test_only_passes_of_rendered_texts_are_in_the_repository(project: Project) -> None:
+    project.long("--release")
+    assert json.loads((project.root / ".ci/passed.json").read_text()).keys() == {"conformance"}
 
 
 def test_a_failure_takes_back_an_earlier_pass(project: Project) -> None:
-    project.long("engine")
-    project.write("broken")
-    assert "engine failed" in project.long("engine", status=1)
-    assert "no pass is recorded" in project.long("--due")
+    project.long("conformance")
+    project.write("../broken-conformance.sh")
+    project.long("conformance", status=1)
+    assert project.due() == ["conformance"]
+
+
+def test_a_release_prints_one_table_and_resumes(project: Project) -> None:
+    project.write("../broken-histories.sh")
+    table = [line.split()[:2] for line in project.long("--release", status=1).splitlines()[-3:]]
+    assert table == [["conformance", "passed"], ["histories", "failed"], ["kills", "passed"]]
+    project.root.with_name("broken-histories.sh").unlink()
+    assert project.ran("--release") == ["histories"]
+    assert project.long("--release").count("passed earlier") == 3
+
+
+@pytest.mark.parametrize(
+    ("file", "again"),
+    [
+        ("requirements.txt", ["histories", "kills"]),
+        ("core/kubelet", ["conformance", "histories", "kills"]),
+        ("CHANGELOG.md", []),
+        ("docs/images/console.svg", []),
+    ],
+)
+def test_a_release_starts_over_when_code_changes(project: Project, file: str, again: list[str]) -> None:
+    project.long("--release")
+    project.write(file, "changed")
+    assert project.ran("--release") == again
 
 
 def test_code_that_changes_during_a_run_is_not_recorded(project: Project) -> None:
-    project.write("tests/engine.sh", "echo changed >core/engine/run.py")
-    assert "changed during the run" in project.long("engine", status=1)
-    assert "no pass is recorded" in project.long("--due")
+    project.write("conformance.sh", "echo changed >core/kubelet")
+    assert "changed meanwhile" in project.long("conformance", status=1)
+    project.write("core/kubelet", "--v=1\n")
+    assert project.due() == ["conformance"]
 
 
-@pytest.mark.parametrize("argument", ["--due", "engine"])
-def test_a_package_that_has_moved_is_an_error(project: Project, argument: str) -> None:
-    (project.root / "core/engine").rename(project.root / "core/motor")
-    assert "core/engine does not exist" in project.long(argument, status=1)
+def test_histories_take_a_count_and_a_seed_and_fewer_do_not_count_for_a_release(project: Project) -> None:
+    assert project.ran("histories", "--count", "2", "--seed", "night") == ["histories night 2"]
+    assert "histories" in project.ran("--release")
 
 
-def test_a_file_is_not_a_package(project: Project) -> None:
-    project.write(".ci/long.toml", TABLE.replace("core/engine", "core/engine/run.py"))
-    assert "core/engine/run.py is a file" in project.long("--due", status=1)
+@pytest.mark.parametrize(
+    "words", ["", "kills motor", "kills --count 2", "histories --count 0", "--release --count 2", "--due kills"]
+)
+def test_a_mistake_is_refused_before_any_suite_runs(project: Project, words: str) -> None:
+    assert project.ran(*words.split(), status=2) == []
 
 
-def test_an_unknown_suite_is_refused_before_any_runs(project: Project) -> None:
-    assert "no such suite: motor" in project.long("engine", "motor", status=2)
-    assert project.long("--due") != ""
+def test_every_test_is_in_a_suite_whose_paths_exist() -> None:
+    suites = [suite for suite in tomllib.loads((ROOT / ".ci/long.toml").read_text()).values() if "tests" in suite]
+    assert [path for suite in suites for path in suite["tests"] if not (ROOT / path).exists()] == []
+    long = [path for suite in suites if "-m long" in suite.get("options", "-m long") for path in suite["tests"]]
+    others = [path for suite in suites if "-m" not in suite.get("options", "-m long") for path in suite["tests"]]
+    marker = "pytest.mark." + "long"
+    for file in (ROOT / "tests").rglob("test_*.py"):
+        lines = [line for line in file.read_text().splitlines() if marker in line]
+        assert not lines or is_below(file, long), f"no suite has the long tests of {file}"
+        is_all_long = any(line.startswith("pytestmark") for line in lines)
+        assert is_all_long or is_below(file, [*DEFAULT_FOLDERS, *others, "tests/downloads"]), f"no suite has {file}"
 
 
-def test_every_long_test_is_in_a_suite_whose_paths_exist() -> None:
-    suites = tomllib.loads((ROOT / ".ci/long.toml").read_text()).values()
-    paths = [path for suite in suites for path in suite["packages"] + suite["tests"]]
-    assert [path for path in paths if not (ROOT / path).exists()] == []
-    running = [suite for suite in suites if "command" not in suite and "-m long" in suite.get("options", "-m long")]
-    covered = [ROOT / path for suite in running for path in suite["tests"]]
-    marked = [file for file in (ROOT / "tests").rglob("test_*.py") if "pytest.mark." + "long" in file.read_text()]
-    assert marked
-    assert [file for file in marked if not any(map(file.is_relative_to, covered))] == []
+def is_below(file: Path, paths: list[str]) -> bool:
+    return any(file.is_relative_to(ROOT / path) for path in paths)
+
+
+def test_each_entry_of_the_tiers_names_default_tests_once() -> None:
+    assert len(tiers.TIERS) == sum(map(len, tiers.TABLE.values()))
+    assert [folder for folder in DEFAULT_FOLDERS if tiers.tier_of(folder) is None] == []
+    for path, _, test in (entry.partition("::") for entry in tiers.TIERS):
+        assert (ROOT / path).exists() and is_below(ROOT / path, DEFAULT_FOLDERS), path
+        assert not test or f"def {test}(" in (ROOT / path).read_text(), test
+
+
+@pytest.mark.parametrize(
+    ("test", "tier"),
+    [
+        ("tests/simulator/new/test_it.py::test_it", "all"),
+        ("tests/simulator/etcd/test_it.py::TestIt::test_it[a/b]", "quick"),
+        ("tests/simulator/etcd_new/test_it.py::test_it", "all"),
+        ("tests/unit/test_started_anywhere.py::test_the_console_opens_in_every_terminal[gondolier-named0]", "gate"),
+    ],
+)
+def test_the_most_specific_entry_decides_the_tier(test: str, tier: str) -> None:
+    assert tiers.tier_of(test) == tier
+
+
+def test_the_gates_budgets_make_half_an_hour_and_the_workflow_has_its_parts() -> None:
+    budgets = dict(re.findall(r"\[(\w+)\]=(\d+)", (ROOT / ".ci/run").read_text()))
+    assert sum(map(int, budgets.values())) == 30 * 60
+    workflow = yaml.safe_load((ROOT / ".github/workflows/gate.yml").read_text())
+    assert ["setup", *workflow["jobs"]["gate"]["strategy"]["matrix"]["part"]] == list(budgets)
+
+
+def test_pythons_fails_without_another_minor_version(tmp_path: Path) -> None:
+    (tmp_path / "tests").mkdir()
+    shutil.copy(ROOT / "tests/pythons", tmp_path / "tests")
+    (tmp_path / ".venv/bin").mkdir(parents=True)
+    (tmp_path / ".venv/bin/python").symlink_to(sys.executable)
+    (tmp_path / "dirname").symlink_to(str(shutil.which("dirname")))
+    variables = {"PATH": str(tmp_path), "HOME": str(tmp_path)}
+    process = subprocess.run(["/bin/sh", tmp_path / "tests/pythons"], env=variables, capture_output=True, check=False)
+    assert (process.returncode, b"no other minor version" in process.stderr) == (1, True)
 
 
 @pytest.mark.parametrize(
@@ -119,10 +196,13 @@ def test_every_long_test_is_in_a_suite_whose_paths_exist() -> None:
         ("def test_it(): pytest.skip('needs helm')", 1),
         ("@pytest.mark.skipif(True, reason='needs helm')\ndef test_it(): pass", 1),
         ("pytest.skip('needs helm', allow_module_level=True)", 2),
-        ("def test_it(): pytest.skip('not applicable: needs helm')", 0),
+        ("def test_it(): pytest.skip('not applicable: needs helm')\ndef test_other(): pass", 0),
+        ("def test_it(): pytest.skip('not applicable: needs helm')", 5),
     ],
 )
-def test_a_skip_for_want_of_something_fails(tmp_path: Path, source: str, status: int) -> None:
+def test_a_skip_for_want_of_something_fails_and_so_does_a_run_without_a_pass(
+    tmp_path: Path, source: str, status: int
+) -> None:
     (tmp_path / "test_it.py").write_text(f"import pytest\n{source}\n")
     command = [sys.executable, "-m", "pytest", "-p", "tests.skips", "--no-skips", "-rs"]
     variables = os.environ | {"PYTHONPATH": str(ROOT), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}

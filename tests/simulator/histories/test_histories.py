@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+import math
 import os
 import shutil
 from collections.abc import Callable
@@ -11,10 +12,17 @@ import pytest
 from hypothesis import HealthCheck, Phase, seed, settings
 from hypothesis.stateful import run_state_machine_as_test
 
+from tests.seed import SEED
 from tests.simulator.histories.history import History, copy_of, prepare
 from tests.simulator.histories.sandbox import Sandbox
 
 Begin = Callable[[], History]
+
+COUNT = int(os.environ.get("GONDOLIER_TEST_HISTORIES", "200"))
+"""`.ci/long histories --count` sets it."""
+
+PART = 10
+"""Histories are tried in parts of this many: beyond it, Hypothesis varies earlier ones instead of drawing new ones."""
 
 
 @pytest.fixture(scope="module")
@@ -31,7 +39,7 @@ def begin(tmp_path_factory: pytest.TempPathFactory) -> Begin:
 
 
 def try_histories(begin: Begin, part: str, histories: int, steps: int) -> None:
-    """A history takes seconds, so one that fails is not shrunk. GONDOLIER_CRASH_SEED chooses other histories."""
+    """A history takes seconds, so one that fails is not shrunk."""
     chosen = settings(
         max_examples=histories,
         stateful_step_count=steps,
@@ -39,7 +47,7 @@ def try_histories(begin: Begin, part: str, histories: int, steps: int) -> None:
         suppress_health_check=list(HealthCheck),
         report_multiple_bugs=False,
     )
-    seeded = seed(f"{os.environ.get('GONDOLIER_CRASH_SEED', '')}{part}")(begin)
+    seeded = seed(f"{SEED}{part}")(begin)
     run_state_machine_as_test(seeded, settings=chosen)  # type: ignore[arg-type]
 
 
@@ -50,7 +58,6 @@ def test_some_histories(begin: Begin) -> None:
 
 @pytest.mark.long
 @pytest.mark.timeout(1800)
-@pytest.mark.parametrize("part", range(20))
+@pytest.mark.parametrize("part", range(math.ceil(COUNT / PART)))
 def test_many_histories(begin: Begin, part: int) -> None:
-    """In parts of ten, because Hypothesis varies earlier examples from then on instead of drawing new ones."""
-    try_histories(begin, str(part), histories=10, steps=8)
+    try_histories(begin, str(part), histories=min(PART, COUNT - part * PART), steps=8)
