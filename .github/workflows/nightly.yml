@@ -21,7 +21,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - id: list
-        run: echo "suites=$(.ci/long --names)" >>"$GITHUB_OUTPUT"
+        run: echo "suites=$(.ci/long --list)" >>"$GITHUB_OUTPUT"
 
   suite:
     name: ${{ matrix.suite }}
@@ -41,7 +41,6 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/prepare
-      - run: .ci/setup
       - if: matrix.suite == 'pythons'
         run: |
           for minor in 3.12 3.13 3.14; do

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import shutil
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
@@ -12,7 +11,8 @@ from typing import Any
 import pytest
 
 from core.machines.ssh.access import Access
-from tests.kubernetes.lab import Lab, obstacle, registry_running
+from tests.kubernetes.lab import Lab, lab_running, obstacle
+from tests.mirror.gate import DOCKER_IMAGES
 
 ENVIRONMENT = "dock"
 SUBNET = "10.79.0.0/24"
@@ -72,12 +72,5 @@ class DockerLab(Lab):
 
 @pytest.fixture(scope="session")
 def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[DockerLab]:
-    """A home and a registry; at the end nothing of either is left."""
-    home = tmp_path_factory.mktemp("home")
-    with registry_running() as url:
-        new_lab = DockerLab(home, url)
-        new_lab.configure()
-        yield new_lab
-        for entry in new_lab.json("environments"):
-            new_lab.run("destroy", entry["environment"], "--yes", code=None)
-    shutil.rmtree(home, ignore_errors=True)
+    with lab_running(DockerLab, tmp_path_factory.mktemp("home"), DOCKER_IMAGES) as running:
+        yield running

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shutil
 import time
 from collections.abc import Generator, Iterator
 from pathlib import Path
@@ -10,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.kubernetes.evidence import gathered
-from tests.kubernetes.lab import Lab, document, obstacle, registry_running
+from tests.kubernetes.lab import Lab, document, lab_running, obstacle
 
 pytestmark = pytest.mark.kubernetes
 
@@ -43,15 +42,8 @@ def pytest_runtest_makereport(
 
 @pytest.fixture(scope="session")
 def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
-    """A home and a registry; at the end nothing of either is left."""
-    home = tmp_path_factory.mktemp("home")
-    with registry_running() as url:
-        new_lab = Lab(home, url)
-        new_lab.configure()
-        yield new_lab
-        for entry in new_lab.json("environments"):
-            new_lab.run("destroy", entry["environment"], "--yes", code=None)
-    shutil.rmtree(home, ignore_errors=True)
+    with lab_running(Lab, tmp_path_factory.mktemp("home")) as running:
+        yield running
 
 
 @pytest.fixture(scope="session")

@@ -11,13 +11,15 @@ import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeVar
 from urllib.parse import urlsplit
 
-from tests.mirror import publishers, registry, store
+from tests.mirror import images, publishers, registry, store
 
 HOST_LINK = "labreg0"
 SUBNET = "10.77.0.0/24"
+
+AnyLab = TypeVar("AnyLab", bound="Lab")
 
 _PROGRAMS = ("debootstrap", "systemd-nspawn", "iptables", "ip", "skopeo", "docker-registry", "openssl")
 _NOT_INHERITED = ("PYTHONDONTWRITEBYTECODE", "GONDOLIER_MIRROR", "https_proxy", "no_proxy")
@@ -220,10 +222,10 @@ class Wire:
 
 
 @contextlib.contextmanager
-def registry_running(wire: Wire | None = None) -> Iterator[str]:
+def registry_running(wire: Wire | None = None, names: Sequence[str] = images.USUAL) -> Iterator[str]:
     """Debian's docker-registry and the publishers' proxy in a namespace beside the machines' bridge; gives its URL.
 
-    Suites with wires of their own may run side by side.
+    It serves the images with these `names`. Suites with wires of their own may run side by side.
     """
     wire = wire or Wire()
     space = ("-n", wire.namespace)
@@ -239,12 +241,24 @@ def registry_running(wire: Wire | None = None) -> Iterator[str]:
         _ip(*space, "link", "set", "lo", "up")
         _ip(*space, "route", "add", "default", "via", wire.host_address)
         with (
-            registry.serving(f"{wire.registry_address}:5000", wire.namespace) as url,
+            registry.serving(f"{wire.registry_address}:5000", wire.namespace, names) as url,
             publishers.serving(publishers_address(url), wire.namespace),
         ):
             yield url
     finally:
         remove_namespace(wire)
+
+
+@contextlib.contextmanager
+def lab_running(kind: type[AnyLab], home: Path, names: Sequence[str] = images.USUAL) -> Iterator[AnyLab]:
+    """A home and a registry with these images; at the end nothing of either is left."""
+    with registry_running(names=names) as url:
+        lab = kind(home, url)
+        lab.configure()
+        yield lab
+        for entry in lab.json("environments"):
+            lab.run("destroy", entry["environment"], "--yes", code=None)
+    shutil.rmtree(home, ignore_errors=True)
 
 
 def remove_namespace(wire: Wire) -> None:

@@ -1,6 +1,7 @@
 """The gate's real cluster, from a killed first deployment to its destruction.
 
-The tests are one story: each finds the cluster as the one before left it.
+The tests are one story: each finds the cluster as the one before left it. Run it apart from the folder's other files,
+whose registry has the same address.
 """
 
 from __future__ import annotations
@@ -12,17 +13,19 @@ from typing import Any
 import pytest
 
 from tests.kubernetes.applications import catalogued, pod
-from tests.kubernetes.lab import Lab, document, public_url
+from tests.kubernetes.lab import Lab, document, lab_running, public_url
 from tests.kubernetes.ledger import Ledger
 from tests.kubernetes.probes import assert_nothing_is_left, fetch
+from tests.mirror.gate import STORY_IMAGES
 
 NAME = "story"
 FIRST_MACHINES = {"kube-1", "kube-2", "gateway-1"}
 
 
 def declare(lab: Lab, workers: int, *pods: dict[str, Any]) -> None:
-    """The README's document with this many workers and further pods."""
-    declared = json.loads(document(lab.registry, workers={"count": workers, "max": 2})) | {"environment": NAME}
+    """The README's document with this many workers and further pods; metrics-server would take minutes to build."""
+    text = document(lab.registry, workers={"count": workers, "max": 2}, addons={"metrics": False})
+    declared = json.loads(text) | {"environment": NAME}
     declared["provider"]["subnet"] = "10.95.0.0/24"
     declared["components"] += pods
     (file := lab.home / "story.yaml").write_text(json.dumps(declared))
@@ -30,10 +33,11 @@ def declare(lab: Lab, workers: int, *pods: dict[str, Any]) -> None:
 
 
 @pytest.fixture(scope="module")
-def story(lab: Lab) -> Lab:
+def story(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
     """Declared with one worker, and not deployed."""
-    declare(lab, workers=1)
-    return lab
+    with lab_running(Lab, tmp_path_factory.mktemp("home"), STORY_IMAGES) as lab:
+        declare(lab, workers=1)
+        yield lab
 
 
 @pytest.fixture(scope="module")

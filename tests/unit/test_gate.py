@@ -38,7 +38,10 @@ class Project:
         files = {".ci/long.toml": TABLE, ".gitignore": ".venv", ".venv/bin/python": RENDERER, "core/kubelet": "--v=1\n"}
         for name, text in (files | {f"{suite}.sh": "[ ! -e ../broken-$0 ]" for suite in tomllib.loads(TABLE)}).items():
             self.write(name, text)
-        (self.root / ".venv/bin/python").chmod(0o755)
+        for script in (".ci/setup", "tests/install"):
+            self.write(script, "#!/bin/sh\n")
+        for script in (".ci/setup", ".venv/bin/python"):
+            (self.root / script).chmod(0o755)
         shutil.copy(ROOT / ".ci/long", self.root / ".ci/long")
         subprocess.run(["git", "init", "-q"], cwd=self.root, check=True)
 
@@ -127,6 +130,10 @@ def test_histories_take_a_count_and_a_seed_and_fewer_do_not_count_for_a_release(
     assert "histories" in project.ran("--release")
 
 
+def test_the_suites_are_listed_for_the_nightly_workflow(project: Project) -> None:
+    assert json.loads(project.long("--list")) == ["conformance", "histories", "kills"]
+
+
 @pytest.mark.parametrize(
     "words", ["", "kills motor", "kills --count 2", "histories --count 0", "--release --count 2", "--due kills"]
 )
@@ -173,10 +180,25 @@ def test_the_most_specific_entry_decides_the_tier(test: str, tier: str) -> None:
 
 
 def test_the_gates_budgets_make_half_an_hour_and_the_workflow_has_its_parts() -> None:
-    budgets = dict(re.findall(r"\[(\w+)\]=(\d+)", (ROOT / ".ci/run").read_text()))
-    assert sum(map(int, budgets.values())) == 30 * 60
+    tables = re.findall(r"declare -A (.*)", (ROOT / ".ci/run").read_text())
+    budgets, extra = (dict(re.findall(r"\[(\w+)\]=(\d+)", table)) for table in tables)
+    assert sum(map(int, budgets.values())) == sum(map(int, extra.values())) == 30 * 60
     workflow = yaml.safe_load((ROOT / ".github/workflows/gate.yml").read_text())
     assert ["setup", *workflow["jobs"]["gate"]["strategy"]["matrix"]["part"]] == list(budgets)
+
+
+@pytest.mark.parametrize(("failing", "status"), [("nothing", 0), ("--tier", 1), ("test_story", 1), ("tests/run", 1)])
+def test_the_gate_runs_every_part_and_fails_if_one_does(tmp_path: Path, failing: str, status: int) -> None:
+    for name in (".ci/setup", ".ci/long", ".venv/bin/python", "tests/run", "bin/python3"):
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(f'#!/bin/sh\ncase "{name} $*" in *{failing}*) exit 1 ;; esac\n')
+        (tmp_path / name).chmod(0o755)
+    script = shutil.copy(ROOT / ".ci/run", tmp_path / ".ci")
+    variables = {"PATH": f"{tmp_path}/bin:{os.environ['PATH']}", "HOME": str(tmp_path)}
+    process = subprocess.run([script], env=variables, capture_output=True, text=True, check=False)
+    rows = re.findall(r"(?m)^(\w+) +(passed|FAILED) +\d+ +(\d+)$", process.stdout)
+    assert (process.returncode, len(rows), rows[-1][2]) == (status, 6, "3600"), process.stdout + process.stderr
+    assert [result for _, result, _ in rows].count("FAILED") == 2 * status
 
 
 def test_pythons_fails_without_another_minor_version(tmp_path: Path) -> None:

@@ -20,5 +20,5 @@ runs:
           ~/.cache/gondolier-tests/bin
           ~/.cache/gondolier-tests/images
           ~/.cache/gondolier-tests/mirror
-        key: components-${{ hashFiles('tests/mirror/**') }}
-        restore-keys: components-
+        key: ${{ github.workflow }}-components-${{ hashFiles('tests/mirror/**') }}
+        restore-keys: ${{ github.workflow }}-components-
