@@ -18,6 +18,8 @@ settings.register_profile(
 )
 settings.register_profile("sweep", settings.get_profile("default"), max_examples=200)
 settings.load_profile("default")
+# These use the internet, so they run only if their folder is named.
+collect_ignore = ["downloads"]
 pytest_plugins = ["tests.skips", "tests.tiers"]
 pytest.register_assert_rewrite("tests.outliving", "tests.writers")
 
