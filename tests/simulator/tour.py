@@ -23,6 +23,7 @@ from textual.pilot import Pilot
 from tests.tui.snapshots import screen_text
 from tui.app import GondolierApp
 from tui.start import connect
+from tui.state.console_actions import find_offer
 
 _DEADLINE = 180.0
 """The timeout for an expected screen in seconds."""
@@ -64,11 +65,20 @@ class Guide:
         await self.until(lambda: self._select(key), f"the line {'/'.join(key)}")
         await self.pilot.pause()
 
+    async def act(self, action: str, key: str) -> None:
+        """Press an action's key once the selection allows it: the tree follows a new status a moment later."""
+        await self.until(lambda: self._allows(action), f"the action {action}")
+        await self.press(key)
+
     async def into(self, tab: str) -> None:
         """Open and focus a tab."""
         await self.press(tab)
         if not self.app.main.pane.has_focus_within:
             await self.press("tab")
+
+    def _allows(self, action: str) -> bool:
+        offer = find_offer(self.app.main.actions.offers, action)
+        return offer is not None and offer.refusal is None
 
     def _select(self, key: tuple[str, ...]) -> bool:
         tree = self.app.main.environments
@@ -119,7 +129,7 @@ async def live(guide: Guide) -> None:
 async def scaled(guide: Guide) -> None:
     """Add a worker."""
     await guide.select("lab", "alpha", "workers")
-    await guide.press("plus")
+    await guide.act("scale-workers-up", "plus")
     await guide.see("A worker is added", "gondolier action lab/alpha scale-workers-up")
     await guide.press("y")
     await guide.see("It joins the cluster", "workers 3/3", "succeeded")
@@ -145,10 +155,7 @@ async def destroyed(guide: Guide) -> None:
     await guide.press("delete")
     await guide.see("It is protected", "is protected")
     await asyncio.to_thread(end_protection)
-    statuses = guide.app.main.statuses
-    await guide.until(lambda: not any(entry.status.protected or entry.running for entry in statuses), "no protection")
-    await guide.select("lab")
-    await guide.press("delete")
+    await guide.act("destroy", "delete")
     await guide.see("To destroy it, its name is typed", "Destroy lab?", "machines")
     await guide.type("lab")
     await guide.press("enter")
