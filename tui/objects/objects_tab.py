@@ -358,7 +358,7 @@ class ObjectsTab(NamespaceKeys):
 
     def _show_heading(self) -> None:
         # On a Docker host the table is empty, but keeps the focus.
-        self.query_one(TableView).styles.max_height = 0 if self.view is None and self._host else None
+        self.query_one(TableView).set_class(self.view is None and self._host is not None, "-collapsed")
         self.query_one(StripLine).show(self._build_lines)
         self._show_placeholder(placeholder(self._status))
         self._explain()

@@ -18,7 +18,7 @@ from tui.widgets.table_lines import TableLines
 class TableView(Stack):
     """Column titles that stay in place while the rows scroll."""
 
-    DEFAULT_CSS = "TableView { height: 1fr; & > StripLine { height: 1; } }"
+    DEFAULT_CSS = "TableView { height: 1fr; &.-collapsed { max-height: 0; } & > StripLine { height: 1; } }"
 
     def __init__(
         self,
