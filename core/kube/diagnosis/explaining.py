@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
+from functools import partial
 from typing import Any
 
 from core.api.live.diagnosis import Diagnosis, Finding
@@ -118,7 +119,7 @@ async def _cron_job(reader: Reader, target: Target) -> Explanation:
     cron = await reader.read(target, CronJobRow)
     target = replace(target, uid=cron.metadata.uid, row=cron)
     path = paths.collection(JOB.version, JOB.resource, target.namespace)
-    jobs = await reader.attempt("the jobs", reader.cluster.list(path, Job), ())
+    jobs = await reader.attempt("the jobs", partial(reader.cluster.list, path, Job), ())
     owned_jobs = [job for job in jobs if any(owner.uid == target.uid for owner in job.metadata.owner_references)]
     facts = await reader.facts((), target)
     findings = list(diagnose_cron_job(target, cron, facts))
@@ -150,7 +151,7 @@ async def _ingress(reader: Reader, target: Target) -> Explanation:
             for name in names)  # fmt: skip
     path = paths.collection(ENDPOINT_SLICE.version, ENDPOINT_SLICE.resource, target.namespace)
     labels = f"{SERVICE_NAME} in ({','.join(names)})" if names else SERVICE_NAME
-    slices = reader.attempt("the endpoints", reader.cluster.list(path, EndpointSliceRow, labels=labels), ())
+    slices = reader.attempt("the endpoints", partial(reader.cluster.list, path, EndpointSliceRow, labels=labels), ())
     facts, endpoints, services = await asyncio.gather(reader.facts((), target), slices, asyncio.gather(*read))
     backends = dict(zip(names, services, strict=True))
     findings = list(diagnose_ingress(target, ingress, backends, endpoints, facts))

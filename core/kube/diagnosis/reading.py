@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Sequence
 from datetime import UTC, datetime
+from functools import partial
 from typing import TypeVar
 
 from core.api.objects import ClusterRef, Target
@@ -48,23 +49,25 @@ class Reader:
 
     async def pods(self, namespace: str, labels: str = "") -> Sequence[Pod]:
         """The pods of a namespace that match the labels."""
-        return await self.attempt("the pods", self.cluster.list(paths.pods(namespace), Pod, labels=labels), ())
+        return await self.attempt("the pods", partial(self.cluster.list, paths.pods(namespace), Pod, labels=labels), ())
 
     async def owned_pods(self, owner: Target, labels: str) -> Sequence[Pod]:
         """The matching pods that a workload owns; all of them if a Deployment's ReplicaSets cannot be read."""
         pods, owners = await self.pods(owner.namespace, labels), {owner.uid}
         if pods and owner.kind.built_in == DEPLOYMENT.kind:
             path = paths.collection("apps/v1", REPLICA_SET.resource, owner.namespace)
-            sets = await self.attempt("the ReplicaSets", self.cluster.list(path, Workload, labels=labels), None)
+            sets = await self.attempt(
+                "the ReplicaSets", partial(self.cluster.list, path, Workload, labels=labels), None
+            )
             if sets is None:
                 return pods
             owners = {each.metadata.uid for each in sets if _is_owned(each, owners)}
         return [pod for pod in pods if _is_owned(pod, owners)]
 
-    async def attempt(self, description: str, request: Awaitable[T], default: T) -> T:
+    async def attempt(self, description: str, request: Callable[[], Awaitable[T]], default: T) -> T:
         """The result of a request, or `default` with a note that it cannot be read."""
         try:
-            return await request
+            return await request()
         except Trouble as trouble:
             note = f"{description} cannot be read: {trouble.what}"
             self.notes += [note] if note not in self.notes else []
@@ -101,7 +104,7 @@ class Reader:
     async def classes(self) -> Sequence[StorageClass] | None:
         """The storage classes, None if they are unknown."""
         path = paths.collection("storage.k8s.io/v1", "storageclasses")
-        return await self.attempt("the StorageClasses", self.cluster.list(path, StorageClass), None)
+        return await self.attempt("the StorageClasses", partial(self.cluster.list, path, StorageClass), None)
 
     async def _controllers(self, pods: Sequence[Pod], common: Target | None) -> dict[str, Target]:
         """The object with each pod's template, by the uid of the pod; unknown ones are missing."""
@@ -126,7 +129,7 @@ class Reader:
         row: type[Workload | DaemonSetRow] = DaemonSetRow if kind is DAEMON_SET else Workload
         if kind is REPLICATION_CONTROLLER:
             return target
-        workload = await self.attempt(str(target), self.cluster.read(path_of(target), row), None)
+        workload = await self.attempt(str(target), partial(self.cluster.read, path_of(target), row), None)
         return (
             None
             if workload is None
@@ -137,7 +140,7 @@ class Reader:
         # Events about objects without a namespace are in "default" (client-go, tools/record/event.go).
         path = paths.events(target.namespace or "default")
         fields = f"involvedObject.name={target.name},involvedObject.kind={target.kind.kind}"
-        events = await self.attempt("the events", self.cluster.list(path, EventRow, fields=fields), ())
+        events = await self.attempt("the events", partial(self.cluster.list, path, EventRow, fields=fields), ())
         matching = [event for event in events if event.involved_object.refers_to(target)]
         return sorted(matching, key=lambda event: event_time(event) or _LONG_AGO, reverse=True)
 
@@ -146,18 +149,18 @@ class Reader:
         if not any(map(claims_of, pods)):
             return None, None
         path = paths.collection(CLAIM.version, CLAIM.resource, pods[0].metadata.namespace)
-        request = self.attempt("the claims", self.cluster.list(path, Claim), None)
+        request = self.attempt("the claims", partial(self.cluster.list, path, Claim), None)
         return await asyncio.gather(request, self.classes())
 
     async def _nodes(self, pods: Sequence[Pod], waiting: Sequence[Pod]) -> Sequence[Node]:
         """The nodes of the pods, and the cordoned ones if a pod has none."""
         names = sorted({pod.spec.node_name for pod in pods} - {""})
         nodes = await asyncio.gather(
-            *(self.attempt("the nodes", self.cluster.read(paths.node(name), Node), None) for name in names)
+            *(self.attempt("the nodes", partial(self.cluster.read, paths.node(name), Node), None) for name in names)
         )
         cordoned: Sequence[Node] = ()
         if waiting:
-            listed = self.cluster.list(paths.collection("v1", "nodes"), Node, fields="spec.unschedulable=true")
+            listed = partial(self.cluster.list, paths.collection("v1", "nodes"), Node, fields="spec.unschedulable=true")
             cordoned = await self.attempt("the nodes", listed, ())
         return [*filter(None, nodes), *cordoned]
 
