@@ -46,6 +46,9 @@ _PEERS: Mapping[str, Sequence[str]] = {
     "sofka": ("sofka", "--readonly", "-A", "pods"),
 }
 
+_BARE = (sys.executable, "-P", str(Path(__file__).with_name("bare_console.py")))
+"""It only shows the first rows."""
+
 _SHARES_OF_K9S = {20: 1.0, 10_000: 0.5}
 """The targets for the time to the first row, by the number of pods."""
 
@@ -69,7 +72,7 @@ def _commands(baseline: Path | None) -> Mapping[str, Sequence[str]]:
     peers = {name: words for name, words in _PEERS.items() if shutil.which(words[0])}
     for name in _PEERS.keys() - peers.keys():
         print(f"{name} is not in $PATH, so it does not take part")
-    return {**own, **peers}
+    return {**own, "bare Textual": _BARE, **peers}
 
 
 def main() -> None:
@@ -104,8 +107,8 @@ def _print(results: Results, count: int) -> None:
     medians = {name: {title: median(run[title] for run in runs) for title in runs[0]} for name, runs in results.items()}
     print(f"{'':<12}" + "".join(f"{title:>13}" for title in (*_TIMES, "memory")))
     for name, figures in medians.items():
-        times = "".join(f"{figures[title] * 1000:>10.0f} ms" for title in _TIMES)
-        print(f"{name:<12}{times}{figures['memory']:>10.0f} MB")
+        times = "".join(f"{figures[title] * 1000:>10.0f} ms" for title in _TIMES if title in figures)
+        print(f"{name:<12}{times}" + (f"{figures['memory']:>10.0f} MB" if "memory" in figures else ""))
     for line in _comparisons(medians, count):
         print(line)
     print(f"{calibrate()}; a screen capture takes {median(_capture_time() for _ in range(20)) * 1000:.1f} ms")
@@ -152,6 +155,8 @@ def _measure(command: Sequence[str], place: Path, count: int) -> Mapping[str, fl
         figures = {"first row": terminal.until(lambda screen: "web-0" in screen, terminal.began)}
         # User and system time, with that of the children that have ended.
         figures["processor"] = sum(process.cpu_times()[:4])
+        if command == _BARE:
+            return figures
         figures["all rows"] = terminal.until(lambda screen: bool(all_there.search(screen)), terminal.began)
         time.sleep(_RESTING)
         figures["filter"] = terminal.press(
