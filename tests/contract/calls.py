@@ -163,7 +163,7 @@ CALLS: Mapping[str, Mapping[str, Call]] = {
         ),
         **dict.fromkeys(("cancel", "pause", "resume"), really_raises(Refusal, "lab")),
         "act": raises(NotFound, "lab", "nope", "scale-workers-up"),
-        **dict.fromkeys(("count_steps", "set_count"), raises(NotFound, "nope", "alpha", "set-workers", 2)),
+        **dict.fromkeys(("action_steps", "set_count"), raises(NotFound, "nope", "alpha", "set-workers", 2)),
         "events": succeeds("lab"),
         "record": raises(NotFound, "lab", 999),
         "component_lines": succeeds("lab", "alpha"),

@@ -80,7 +80,9 @@ async def workers_after(backend: BackendApi, count: int) -> list[str]:
 async def test_a_count_is_set_in_one_run_that_removes_the_machines_of_its_plan(home: Home) -> None:
     async with backend_of(home) as backend:
         assert await workers_after(backend, 3) == ["kube-2", "kube-3", "kube-4"]
-        removed = plan_summary(await backend.runs.count_steps("lab", "alpha", "set-workers", 1))["Removes"]
+        removed = plan_summary(await backend.runs.action_steps("lab", "alpha", "set-workers", 1))["Removes"]
+        assert plan_summary(await backend.runs.action_steps("lab", "alpha", "scale-workers-down", None))["Removes"]
+        assert (await backend.team.plans("lab"))[0].action == "scale-workers-down"
         assert [name in removed for name in ("kube-2", "kube-3", "kube-4")] == [False, True, True]
         assert await workers_after(backend, 1) == ["kube-2"]
         with pytest.raises(Trouble, match="maximum of 3"):

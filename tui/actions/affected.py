@@ -15,7 +15,7 @@ from tui.state.console_actions import Offer
 from tui.widgets.background_work import show_wait
 from tui.widgets.text import Tone
 
-_SHRINKING = {"scale-workers-down": "workers", "scale-gateways-down": "gateways"}
+_SHRINKING = frozenset({"scale-workers-down", "scale-gateways-down"})
 _DRAINING = frozenset({"remove-node", "replace-node", "reboot", "update-system"})
 _MEMBER = "etcd member "
 
@@ -38,12 +38,9 @@ async def describe_affected(backend: ConsoleApi, offer: Offer) -> list[tuple[str
 
 async def _describe_leaving(backend: ConsoleApi, offer: Offer, cluster: ClusterRef) -> list[tuple[str, Tone]]:
     """Only the plan knows the machine, because workers with data are spared."""
-    selected, group = offer.selection, _SHRINKING[offer.action.id]
-    pools = {pool.name: pool.count for pool in selected.component.pools} if selected.component else {}
-    count = pools.get(selected.part, getattr(selected.component, group))
     show_wait(f"{offer.target}: finding out which machine would be removed")
     try:
-        steps = await backend.runs.count_steps(cluster.environment, selected.place, f"set-{group}", count - 1)
+        steps = await backend.runs.action_steps(cluster.environment, offer.selection.place, offer.action.id, None)
     except Trouble as trouble:
         return [(f"Which machine is removed is unknown: {trouble}", "warn")]
     sentences: list[tuple[str, Tone]] = []

@@ -135,8 +135,8 @@ class RunsApi(Protocol):
         """
         ...
 
-    async def count_steps(self, environment: str, place: str, action: str, count: int) -> Sequence[PlanStep]:
-        """What `set_count` would do; changes nothing."""
+    async def action_steps(self, environment: str, place: str, action: str, count: int | None) -> Sequence[PlanStep]:
+        """What `act` would do, or with a count `set_count`; changes nothing."""
         ...
 
     async def set_count(

@@ -75,7 +75,9 @@ class Runs:
         self._records.check_action(environment, component, action)
         await self._start(environment, Order(work=Work(action=action, target=component), accepted=tuple(accepted)))
 
-    async def count_steps(self, environment: str, place: str, action: str, count: int) -> Sequence[PlanStep]:
+    async def action_steps(self, environment: str, place: str, action: str, count: int | None) -> Sequence[PlanStep]:
+        if count is None:
+            return (await Plans(self._records).action(environment, place, action)).steps
         return (await Plans(self._records).count(environment, place, action, count)).steps
 
     async def set_count(

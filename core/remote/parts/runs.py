@@ -44,8 +44,8 @@ class ServerRuns:
         path, body = _action(environment, component, action)
         await self._tasks.start(path, {**body, "accept_losses": accepted})
 
-    async def count_steps(self, environment: str, place: str, action: str, count: int) -> Sequence[PlanStep]:
-        request = {"action": action, "target": place, "count": count}
+    async def action_steps(self, environment: str, place: str, action: str, count: int | None) -> Sequence[PlanStep]:
+        request = {"action": action, "target": place, **({} if count is None else {"count": count})}
         return (await self._client.post(path_of(environment, "plans"), StoredPlan, request)).steps
 
     async def set_count(

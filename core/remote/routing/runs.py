@@ -18,7 +18,7 @@ class AllRuns:
         self.losses = router.call(local.losses, remote.losses)
         self.deploy = router.call(local.deploy, remote.deploy)
         self.act = router.call(local.act, remote.act)
-        self.count_steps = router.call(local.count_steps, remote.count_steps)
+        self.action_steps = router.call(local.action_steps, remote.action_steps)
         self.set_count = router.call(local.set_count, remote.set_count)
         self.cancel = router.call(local.cancel, remote.cancel)
         self.pause = router.call(local.pause, remote.pause)

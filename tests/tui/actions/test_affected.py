@@ -24,11 +24,11 @@ async def test_the_worker_that_goes_is_the_plans_and_not_the_selected_one(consol
     assert "etcd will run on kube-1, kube-2, and tolerate the loss of none." in " ".join(text.split())
     assert "web-6c9f7d4b5-k8wzn" in text
     assert "spec.nodeName=kube-3" in str(fake.live.called("listing"))
-    assert fake.runs.called("count_steps") == [("count_steps", "lab", "alpha", "set-workers", 2)]
+    assert fake.runs.called("action_steps") == [("action_steps", "lab", "alpha", "scale-workers-down", None)]
 
 
 async def test_without_a_plan_the_question_says_so(console: Open, fake: FakeBackend) -> None:
-    fake.runs.failures["count_steps"] = Unreachable("no answer")
+    fake.runs.failures["action_steps"] = Unreachable("no answer")
     async with console() as driven:
         await driven.select("lab", "alpha")
         await driven.press("minus")

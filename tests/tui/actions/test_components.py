@@ -62,7 +62,7 @@ async def test_a_lower_count_names_its_machines_and_asks_for_its_losses(console:
         await answer(driven, ConfirmScreen, "y")
         await answer(driven, AskScreen, *"data", "enter")
         await driven.until(lambda: ("set_count", "lab", "alpha", "set-workers", 1, "data") in fake.calls)
-    assert len(fake.called("count_steps")) == 1
+    assert len(fake.called("action_steps")) == 1
 
 
 async def test_guardrails_of_the_like_actions_hold(console: Open, fake: FakeBackend) -> None:

@@ -43,8 +43,8 @@ class FakeRuns:
         self._require_writable(environment)
         self.guard(environment, component, action)
 
-    async def count_steps(self, environment: str, place: str, action: str, count: int) -> Sequence[PlanStep]:
-        self._call("count_steps", environment, place, action, count)
+    async def action_steps(self, environment: str, place: str, action: str, count: int | None) -> Sequence[PlanStep]:
+        self._call("action_steps", environment, place, action, count)
         self.require(environment)
         return self.plan.steps
 

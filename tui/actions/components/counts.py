@@ -78,7 +78,7 @@ async def _checked_steps(screen: MainView, offer: Offer, wanted: int, direction:
     if reason := action(f"{SCALING_OF[name]}-{direction}").refusal(selection):
         raise Refusal(reason)
     show_wait(f"{offer.target}: planning")
-    steps = await screen.shared.backend().runs.count_steps(
+    steps = await screen.shared.backend().runs.action_steps(
         selection.environment.environment, selection.place, name, wanted
     )
     if refused := [step.trouble for step in steps if step.refused]:
