@@ -187,7 +187,7 @@ class TeamBackend(BaseBackend):
     def versions(self) -> VersionsApi:
         from core.remote.routing.maintenance import AllVersions
 
-        return AllVersions(self._local.versions, self.client)
+        return AllVersions(self._router, self._local.versions, self.client)
 
     @property
     def team(self) -> TeamApi:

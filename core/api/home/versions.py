@@ -48,8 +48,8 @@ class NewerVersion:
 class VersionsApi(Protocol):
     """The version table, and the clusters that it applies to."""
 
-    async def known(self) -> KnownVersions:
-        """The known versions and those of all clusters, from the database alone."""
+    async def known(self, environment: str = "") -> KnownVersions:
+        """The known versions and those of an environment's clusters, or of all, from the database alone."""
         ...
 
     async def read(self, source: str) -> tuple[bytes, Sequence[NewerVersion]]:

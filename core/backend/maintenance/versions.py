@@ -27,15 +27,16 @@ class Versions:
         self._records = records
         self._home = records.store.home
 
-    async def known(self) -> KnownVersions:
-        """The known versions and those of all clusters, from the database alone."""
+    async def known(self, environment: str = "") -> KnownVersions:
         table = effective_table(self._home)
-        clusters = tuple(self._clusters(table))
+        clusters = tuple(self._clusters(table, environment))
         return KnownVersions(table.minors, table.minors != version_table().minors, clusters)
 
-    def _clusters(self, table: VersionTable) -> Iterator[ClusterVersions]:
+    def _clusters(self, table: VersionTable, name: str) -> Iterator[ClusterVersions]:
         store = self._records.store
         for record in store.environments.list():
+            if name and record.name != name:
+                continue
             try:
                 environment = self._records.current_document(record)
             except Trouble:

@@ -146,12 +146,16 @@ class LocalOrphans:
 class AllVersions:
     """Implements `VersionsApi`; the table is the home's, the clusters are all."""
 
-    def __init__(self, local: VersionsApi, client: Client) -> None:
-        self._local, self._client = local, client
+    def __init__(self, router: Router, local: VersionsApi, client: Client) -> None:
+        self._router, self._local, self._client = router, local, client
         # Always local.
         self.read = local.read
         self.accept = local.accept
 
-    async def known(self) -> KnownVersions:
-        known = await self._local.known()
-        return replace(known, clusters=(*known.clusters, *await self._client.get("/versions", list[ClusterVersions])))
+    async def known(self, environment: str = "") -> KnownVersions:
+        known = await self._local.known(environment)
+        if environment and await self._router.is_local(environment):
+            return known
+        remote = await self._client.get("/versions", list[ClusterVersions])
+        wanted = (cluster for cluster in remote if environment in ("", cluster.environment))
+        return replace(known, clusters=(*known.clusters, *wanted))

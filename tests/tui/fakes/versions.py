@@ -16,8 +16,9 @@ class FakeVersions:
     kubernetes: dict[str, dict[str, str]] = field(default_factory=dict)
     clusters: list[ClusterVersions] = field(default_factory=list)
 
-    async def known(self) -> KnownVersions:
-        return KnownVersions(self.kubernetes, False, tuple(self.clusters))
+    async def known(self, environment: str = "") -> KnownVersions:
+        clusters = tuple(cluster for cluster in self.clusters if environment in ("", cluster.environment))
+        return KnownVersions(self.kubernetes, False, clusters)
 
     async def read(self, source: str) -> tuple[bytes, Sequence[NewerVersion]]:
         raise Refusal("there is no version table", where=source)

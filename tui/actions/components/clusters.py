@@ -27,12 +27,9 @@ _CONTROL_PLANES = (
 
 async def upgrade(screen: MainView, offer: Offer) -> None:
     """Let the user choose among the newer versions for the cluster, or for all clusters of the environment."""
-    environment, known = offer.selection.environment.environment, await screen.shared.backend().versions.known()
-    clusters = [
-        cluster
-        for cluster in known.clusters
-        if cluster.environment == environment and offer.selection.place in ("", cluster.cluster)
-    ]
+    environment = offer.selection.environment.environment
+    known = await screen.shared.backend().versions.known(environment)
+    clusters = [cluster for cluster in known.clusters if offer.selection.place in ("", cluster.cluster)]
     choices = [choice for cluster in clusters for choice in upgrade_choices(cluster, known)]
     if not choices:
         text = f"no newer version is known for {offer.target}; `gondolier versions update` adds some"

@@ -65,7 +65,7 @@ class Readings:
         self._api = api
         self.endpoints = Reading(api.environments.endpoints)
         self.backup = Reading(api.backups.last_backup)
-        self.versions: Reading[str, KnownVersions] = Reading(lambda name: api.versions.known())
+        self.versions: Reading[str, KnownVersions] = Reading(api.versions.known)
         self.diagnosis = Reading(self._diagnose)
         self.containers = Reading(self._measure)
 
@@ -73,7 +73,7 @@ class Readings:
         """Read what belongs to this line; a context needs none of it."""
         status = line.environment if line is not None and line.has_document else None
         name = status.environment if status is not None and status.deployed else None
-        self.endpoints.follow(owner, changed, name, status)
+        self.endpoints.follow(owner, changed, name, status and status.status)
         self.backup.follow(owner, changed, name, status and status.status)
         self.versions.follow(owner, changed, name, status and status.status)
         is_broken = line is not None and line.shown_state in FAULTS
