@@ -37,7 +37,7 @@ async def test_a_backup_is_verified_and_restored_and_a_rotation_outlives_the_con
         await after(guide, "Deployment 2 of lab")
         await after(guide, "Restore lab: finished")
         last = await guide.app.main.shared.backend().backups.last_backup("lab")
-        assert last.backup and last.snapshot
+        assert last.backup and last.snapshot_of(["alpha"])
         await guide.select("lab", "alpha")
         await guide.act("maintain", "ctrl+p")
         await guide.press(*"maintain", "enter")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Protocol
@@ -46,10 +46,23 @@ class RestorePoint:
 
 @dataclass(frozen=True, slots=True)
 class LastBackup:
-    """When an environment's newest backup and snapshot were made, in seconds since the epoch; None if it has none."""
+    """When an environment's newest backups and snapshots were made, in seconds since the epoch.
+
+    `backup` is of the whole environment, `components` are those of single clusters and Docker hosts.
+    """
 
     backup: float | None = None
-    snapshot: float | None = None
+    components: dict[str, float] = field(default_factory=dict)
+    snapshots: dict[str, float] = field(default_factory=dict)
+
+    def backup_of(self, components: Iterable[str]) -> float | None:
+        """Since when each of these has been in a backup; None if one never was."""
+        oldest = min((self.components.get(name, 0) for name in components), default=0)
+        return max(self.backup or 0, oldest) or None
+
+    def snapshot_of(self, clusters: Iterable[str]) -> float | None:
+        """The same for snapshots."""
+        return min((self.snapshots.get(name, 0) for name in clusters), default=0) or None
 
 
 @dataclass(frozen=True, slots=True)

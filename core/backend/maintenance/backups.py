@@ -22,11 +22,13 @@ class Backups:
         self._store = store
 
     async def last_backup(self, environment: str) -> LastBackup:
-        entries, snapshots = self._entries(environment, 1), await self.snapshots(environment)
-        return LastBackup(entries[0].ended if entries else None, snapshots[0].time if snapshots else None)
+        entries = reversed(self._entries(environment))
+        backups = {entry.subject.partition("/")[2]: entry.ended for entry in entries if entry.ended}
+        snapshots = {snapshot.cluster: snapshot.time for snapshot in reversed(await self.snapshots(environment))}
+        return LastBackup(backups.pop("", None), backups, snapshots)
 
     async def directories(self, environment: str) -> list[Path]:
-        files = filter(None, map(_file_of, self._entries(environment, 1000)))
+        files = filter(None, map(_file_of, self._entries(environment)))
         return list(dict.fromkeys(file.parent for file in files))
 
     async def snapshots(self, environment: str) -> list[Snapshot]:
@@ -44,11 +46,11 @@ class Backups:
             raise NotFound(f"there is no snapshot {name} in environment {environment}")
         return "" if await asyncio.to_thread(is_intact, paths[name]) else "the snapshot is not what etcd saved"
 
-    def _entries(self, environment: str, limit: int) -> list[OperationRecord]:
+    def _entries(self, environment: str) -> list[OperationRecord]:
         """By the environment's id: a backup of an earlier one of its name is none of this one."""
         origin = self._store.environments.require(environment).id
         return self._store.operations.find(
-            environment=environment, action="backup", result="succeeded", origins=[origin], limit=limit
+            environment=environment, action="backup", result="succeeded", origins=[origin]
         )
 
 

@@ -10,6 +10,7 @@ from core.api.home.maintenance import Destination, Retention
 from core.api.home.printer import Printer
 from core.backend.records import Records
 from core.backend.runs.foreground import ForegroundRuns
+from core.cluster.etcd.snapshots import cluster_of
 from core.engine.lock import hold_lock
 from core.environment.backups.writing import scheduled_file, write_scheduled_backup
 from core.environment.maintenance import Jobs, health_result, renewal_due
@@ -81,6 +82,8 @@ class Maintenance:
             entry.text = await write_scheduled_backup(
                 jobs.context, file, jobs.snapshots, destination, jobs.retention, report=jobs.report
             )
+            unsaved = jobs.context.clusters.keys() - set(map(cluster_of, jobs.snapshots))
+            entry.errors.extend(f"the backup has no snapshot of {cluster}" for cluster in sorted(unsaved))
         return entry.text
 
     async def _renew(self, jobs: Jobs, entry: OpenEntry) -> Outcome | None:

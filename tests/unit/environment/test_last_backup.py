@@ -39,11 +39,20 @@ async def test_only_written_backups_of_this_environment_count(backend: Backend) 
     assert await backend.backups.last_backup("lab") == LastBackup()
 
 
-async def test_the_last_snapshot_is_the_newest_of_any_cluster(backend: Backend) -> None:
+async def test_a_backup_of_one_component_is_none_of_another(backend: Backend) -> None:
+    with backend.journal.entry("backup", environment="lab", subject="lab/box"):
+        pass
+    last = await backend.backups.last_backup("lab")
+    assert last.backup_of(["box"]) == backend.store.operations.find()[0].ended
+    assert last.backup_of(["alpha"]) is last.backup_of(["alpha", "box"]) is None
+    assert LastBackup(5, {"alpha": 3, "box": 9}).backup_of(["alpha", "box"]) == 5
+
+
+async def test_each_cluster_has_its_own_last_snapshot(backend: Backend) -> None:
     (directory := backend.store.home / "snapshots" / "lab").mkdir(parents=True)
     for name in ("beta-19700101T000001Z-9.db.gz", "notes.txt", newest := "alpha-19700101T000100Z-1.db.gz"):
         (directory / name).write_text("damaged")
-    assert await backend.backups.last_backup("lab") == LastBackup(None, 60)
+    assert await backend.backups.last_backup("lab") == LastBackup(snapshots={"alpha": 60, "beta": 1})
     assert await backend.backups.verify_snapshot("lab", newest) == "the snapshot is not what etcd saved"
 
 

@@ -74,18 +74,22 @@ def _upkeep_rows(line: TreeLine, readings: Readings, hints: Hints, now: float) -
         return
     if environment.draft and not line.branch.running:
         yield Row("draft", "has changes that are not deployed", hint=hints.action("draft", "Show them"))
-    yield Row("last backup", _backup_text(readings, now), hint=hints.action("backup"))
+    yield Row("last backup", _backup_text(line, readings, now), hint=hints.action("backup"))
     if readings.versions.value is not None:
         yield from _version_rows(line, readings.versions.value, hints)
     yield Row("newer versions", readings.versions.trouble and f"unknown: {readings.versions.trouble}")
 
 
-def _backup_text(readings: Readings, now: float) -> str:
+def _backup_text(line: TreeLine, readings: Readings, now: float) -> str:
     last = readings.backup.value
     if last is None:
         return readings.backup.trouble and f"unknown: {readings.backup.trouble}"
-    snapshot = "" if last.snapshot is None else f"; etcd snapshot {age(now - last.snapshot)} ago"
-    return ("never" if last.backup is None else f"{age(now - last.backup)} ago") + snapshot
+    parts = [part for part in parts_of(line) if part.kind in ("KubernetesCluster", "DockerStandaloneHost")]
+    backup = last.backup_of(part.name for part in parts)
+    snapshot = last.snapshot_of(part.name for part in parts if part.kind == "KubernetesCluster")
+    saved = ", ".join(part.name for part in parts if part.name in last.components)
+    text = f"{age(now - backup)} ago" if backup else f"only of {saved}" if saved else "never"
+    return text + (f"; etcd snapshot {age(now - snapshot)} ago" if snapshot else "")
 
 
 def _version_rows(line: TreeLine, known: KnownVersions, hints: Hints) -> Iterator[Row]:
