@@ -15,6 +15,7 @@ from core.api.team.tasks import StoredPlan, StoredSecret, Task
 from core.engine.consent import Consent
 from core.engine.step import Loss
 from core.remote.client import Client, path_of
+from core.remote.guardrails import refuse_guarded, refuse_guarded_plan
 from core.remote.moves import LocalSide, Moves
 from core.remote.parts.documents import file_body
 from core.remote.parts.runs import ServerForeground
@@ -65,6 +66,10 @@ class Team:
         async def losses() -> Sequence[Loss]:
             return (await self.plan(environment, plan)).losses if isinstance(plan, int) else ()
 
+        if isinstance(plan, int):
+            await refuse_guarded_plan(self._client, environment, plan)
+        else:
+            await refuse_guarded(self._client, "deploy", environment)
         body: dict[str, object] = {"plan": plan} if isinstance(plan, int) else {"planned": await file_body(plan)}
         return await self._runs.run_asking(
             environment, path_of(environment, "deployments"), body, printer, consent, losses=losses

@@ -46,6 +46,19 @@ def test_the_commands_that_show_something_answer_as_on_the_server(server: Server
     assert "did you mean `lab`?" in gondolier(ada, "status lba", 5)
 
 
+def test_the_users_guardrails_stop_runs_on_the_server(server: Server, admin: Api) -> None:
+    home = server.user("hedy")
+    plan = admin("POST", f"{LAB}/plans", {"action": "scale-pod-up", "target": "web"})["id"]
+    tasks = admin("GET", f"{LAB}/tasks")
+    settings = Path(home.environ["GONDOLIER_CONFIG"])
+    settings.write_text('[[guardrails]]\nclusters = ["lab/web"]\ndeny = true\n')
+    for line in ("action lab/web scale-pod-up", f"deploy lab --plan {plan}", "destroy lab --yes", "abandon lab --yes"):
+        assert "guardrails[1] of the settings refuses" in gondolier(home, line, 4), line
+    settings.write_text('[[guardrails]]\nactions = ["deploy"]\ndeny = true\n')
+    assert "guardrails[1] of the settings refuses" in gondolier(home, "deploy lab", 4)
+    assert admin("GET", f"{LAB}/tasks") == tasks
+
+
 def test_a_job_plans_a_file_and_another_deploys_that_plan(server: Server, ada: Home) -> None:
     review, release = (
         server.user("review", "change", ["lab"], ["plan"]),

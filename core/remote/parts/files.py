@@ -15,6 +15,7 @@ from core.api.home.trash import TrashListing
 from core.api.team.interface import SNAPSHOT_PREFIX
 from core.engine.step import Report
 from core.remote.client import Client, path_of
+from core.remote.guardrails import refuse_guarded
 from core.remote.tasks import Reporting, Tasks
 from core.store.home import require_new_file
 from core.support.errors import Refusal
@@ -89,6 +90,7 @@ class ServerFiles:
     async def restore(
         self, point: RestorePoint, printer: Printer, accepted: Collection[str] = (), *, roll_back: bool = False
     ) -> Outcome:
+        await refuse_guarded(self._client, "deploy", point.environment)
         return await self._tasks.run(
             path_of(point.environment, "restore"), _restoring(point, accepted, roll_back), printer
         )
@@ -100,6 +102,7 @@ class ServerFiles:
     async def recover(
         self, environment: str, cluster: str, printer: Printer, accepted: Collection[str] = ()
     ) -> Outcome:
+        await refuse_guarded(self._client, "deploy", environment)
         return await self._tasks.run(
             path_of(environment, "recovery"), {"cluster": cluster, "accept_losses": list(accepted)}, printer
         )

@@ -19,6 +19,7 @@ from core.engine.consent import CONSENT_NOT_REQUIRED, Consent, NotAccepted
 from core.engine.events import Event, decode
 from core.engine.step import Loss
 from core.remote.client import Client, path_of
+from core.remote.guardrails import refuse_guarded
 from core.remote.tasks import Tasks
 from core.support.errors import NotFound, Refusal
 
@@ -38,9 +39,11 @@ class ServerRuns:
         return await self._client.get(path_of(environment, "losses"), list[Loss], target=component, action=action)
 
     async def deploy(self, environment: str, accepted: Sequence[str] = ()) -> None:
+        await refuse_guarded(self._client, "deploy", environment)
         await self._tasks.start(path_of(environment, "deployments"), {"accept_losses": accepted})
 
     async def act(self, environment: str, component: str, action: str, accepted: Sequence[str] = ()) -> None:
+        await refuse_guarded(self._client, action, environment, component)
         path, body = _action(environment, component, action)
         await self._tasks.start(path, {**body, "accept_losses": accepted})
 
@@ -85,12 +88,14 @@ class ServerRuns:
         return await self._client.get(path_of(environment, "components", component, "report"), list[ReportLine])
 
     async def destroy(self, environment: str) -> None:
+        await refuse_guarded(self._client, "destroy", environment)
         await self._tasks.start(path_of(environment, "destruction"))
 
     async def removal(self, environment: str, action: str = "destroy") -> Sequence[str]:
         return await self._client.get(path_of(environment, "consequences", action), list[str])
 
     async def abandon(self, environment: str) -> str:
+        await refuse_guarded(self._client, "abandon", environment)
         return await self._client.message("POST", path_of(environment, "abandonment"))
 
 
@@ -126,6 +131,7 @@ class ServerForeground:
         consent: Consent = CONSENT_NOT_REQUIRED,
         only: Collection[str] = (),
     ) -> Outcome:
+        await refuse_guarded(self._client, "deploy", environment)
         body = {"take_over": list(take_over), "only": list(only)}
         losses = partial(self._runs.losses, environment)
         return await self.run_asking(
@@ -135,6 +141,7 @@ class ServerForeground:
     async def act(
         self, environment: str, component: str, name: str, printer: Printer, consent: Consent = CONSENT_NOT_REQUIRED
     ) -> Outcome:
+        await refuse_guarded(self._client, name, environment, component)
         losses = partial(self._runs.losses, environment, component, name)
         return await self.run_asking(
             environment, *_action(environment, component, name), printer, consent, losses=losses
@@ -164,6 +171,7 @@ class ServerForeground:
         return await self._tasks.run(path, {**body, "accept_losses": sorted(names)}, printer)
 
     async def destroy(self, environment: str, printer: Printer) -> Outcome:
+        await refuse_guarded(self._client, "destroy", environment)
         return await self._tasks.run(path_of(environment, "destruction"), None, printer)
 
     async def maintain(
@@ -177,4 +185,5 @@ class ServerForeground:
         )
 
     async def rotate(self, environment: str, cluster: str, keys: str, printer: Printer) -> Outcome:
+        await refuse_guarded(self._client, "deploy", environment, cluster)
         return await self._tasks.run(path_of(environment, "rotation"), {"keys": keys, "cluster": cluster}, printer)
