@@ -41,8 +41,11 @@ async def test_a_backup_is_downloaded_and_a_restore_approved_by_a_second_person(
     async with console_of(ada) as guide:
         await guide.press(*":plans", "enter")
         await after(guide, "approved by api:grace", "D")
-        await after(guide, "Deploy plan 1 of lab?", "y")
+        await after(guide, "start `restore` again", "escape", *":backups", "enter")
+        await after(guide, " snapshot ", "down", "R")
+        await after(guide, "Undo an upgrade", "enter")
         await after(guide, "Lost for good in lab", *"alpha", "enter")
+        await after(guide, "Restore lab?", *"lab", "enter")
         await after(guide, "Deployment 2 of lab", *":tasks", "enter")
         await after(guide, "ready to be downloaded", "enter")
         await guide.see("the task's end", "Task 2 of lab: restore", "● succeeded")

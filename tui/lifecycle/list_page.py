@@ -10,15 +10,18 @@ from functools import partial
 from typing import Any, ClassVar, Generic, TypeVar
 
 from textual.binding import Binding, BindingType
+from textual.screen import Screen
+from textual.worker import get_current_worker
 
 from tui.dialogs.table_page import TablePage
 from tui.state.shared import SharedState, describe_error
-from tui.widgets.background_work import start_opening, start_worker
+from tui.widgets.background_work import show_wait, start_opening, start_worker
 from tui.widgets.messages import Notice
 from tui.widgets.table import Column, Table
 from tui.widgets.text import Span
 
 T = TypeVar("T")
+R = TypeVar("R")
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,6 +50,16 @@ def _moment(time: float | None) -> str:
     except (OverflowError, ValueError, OSError):
         # The label of a backup is not verified before it is listed.
         return "unknown"
+
+
+async def _report_ending(screen: Screen[Any], title: str, change: Awaitable[object]) -> None:
+    show_wait(title)
+    try:
+        await change
+    except Exception as error:
+        screen.post_message(Notice(f"{title}: {describe_error(error)}"))
+    else:
+        screen.post_message(Notice(f"{title}: done", "ready"))
 
 
 class ListPage(TablePage[None], Generic[T], inherit_bindings=False):
@@ -110,6 +123,15 @@ class ListPage(TablePage[None], Generic[T], inherit_bindings=False):
             self.action_read()
 
         start_opening(self, reporting, title)
+
+    async def carry_out(self, change: Awaitable[R]) -> R:
+        """Await a confirmed change; if the page is closed meanwhile, it goes on, and the main screen reports it."""
+        task, title, main = asyncio.ensure_future(change), get_current_worker().name, self.app.screen_stack[0]
+        try:
+            return await asyncio.shield(task)
+        except asyncio.CancelledError:
+            start_worker(main, partial(_report_ending, main, title, task), title, exclusive=False)
+            raise
 
     def with_marked(self, title: str, work: Callable[[Sequence[T]], Awaitable[object]]) -> None:
         """Attempt something with the marked records, or else the one under the cursor."""

@@ -21,7 +21,7 @@ from tui.lifecycle.asking import (
 )
 from tui.lifecycle.list_page import ListPage, Row, number_column, text_column, time_column
 from tui.runs.plan_screen import PlanScreen
-from tui.state.console_actions import offer_on
+from tui.state.console_actions import missing_role
 from tui.state.shared import SharedState
 from tui.widgets.glyphs import State
 from tui.widgets.table import Column, Table
@@ -123,7 +123,7 @@ class PlansScreen(ListPage[StoredPlan], inherit_bindings=True):
         if await confirm_by_name(
             self, f"Approve plan {plan.id} of {plan.environment}?", _sentences(plan), plan.environment
         ):
-            await self.shared.backend().team.approve(plan.environment, plan.id)
+            await self.carry_out(self.shared.backend().team.approve(plan.environment, plan.id))
             self.show_notice(f"plan {plan.id} of {plan.made_by} is approved", "ready")
 
     async def _withdraw(self, plan: StoredPlan) -> None:
@@ -131,12 +131,15 @@ class PlansScreen(ListPage[StoredPlan], inherit_bindings=True):
         if not plan.approved_by:
             raise Refusal(f"plan {plan.id} has no approval")
         if await confirm(self, f"Withdraw the approval of plan {plan.id}?", _summary(plan), "Withdraw"):
-            await self.shared.backend().team.withdraw_approval(plan.environment, plan.id)
+            await self.carry_out(self.shared.backend().team.withdraw_approval(plan.environment, plan.id))
             self.show_notice(f"plan {plan.id} is no longer approved", "ready")
 
     async def _deploy(self, plan: StoredPlan) -> None:
         _require_valid(plan)
-        if reason := offer_on(self._status, "deploy", self.shared.permissions).refusal:
+        if plan.action in ("restore", "recover"):
+            # The plan has neither a backup's passphrase nor the consequences that the user must confirm.
+            raise Refusal(f"start `{plan.action}` again, which uses the approval of plan {plan.id}")
+        if reason := missing_role(plan.action, self._status, self.shared.permissions.identity, plan.target):
             raise Refusal(reason)
         if plan.needs_approval and not plan.approved_by:
             raise Refusal(f"plan {plan.id} needs a second person's approval")

@@ -108,5 +108,5 @@ class TasksScreen(ListPage[Task], inherit_bindings=True):
             require_role(self.shared, self._status, "cancel")
         text = f"{task.owner} has asked for `{_subject(task)}` in {task.environment}. What it has done so far stays."
         if await confirm(self, f"Cancel task {task.id}?", text, "Cancel the task"):
-            state = (await self.shared.backend().team.cancel_task(task.environment, task.id)).state
+            state = (await self.carry_out(self.shared.backend().team.cancel_task(task.environment, task.id))).state
             self.show_notice(f"task {task.id} is {'cancelled' if state == 'cancelled' else 'being stopped'}", "ready")

@@ -82,4 +82,4 @@ class TokensScreen(ListPage[Token], inherit_bindings=True):
     async def _revoke(self, token: Token) -> None:
         text = f"Whoever uses it loses these rights within five seconds: {describe_rights(token.identity)}."
         if await confirm(self, f"Revoke token {token.id} of {token.identity.name}?", text, "Revoke"):
-            self.show_notice(await self.shared.backend().team.revoke(str(token.id)), "ready")
+            self.show_notice(await self.carry_out(self.shared.backend().team.revoke(f"id:{token.id}")), "ready")

@@ -72,7 +72,7 @@ class TrashScreen(ListPage[TrashListing], inherit_bindings=True):
         self._require_writable(entry)
         text = f"{_describe(entry)} Where its machines are gone, the next deployment creates them."
         if await confirm(self, f"Restore {entry.subject}?", text, "Restore"):
-            message = await self.shared.backend().trash.restore(entry.id)
+            message = await self.carry_out(self.shared.backend().trash.restore(entry.id))
             self._restored()
             await show_sentences(self, f"{entry.subject} is restored", message.splitlines())
 
@@ -81,7 +81,8 @@ class TrashScreen(ListPage[TrashListing], inherit_bindings=True):
             self._require_writable(entry)
         name = entries[0].environment if len(entries) == 1 else str(len(entries))
         if await confirm_by_name(self, "Delete for good?", [_describe(entry) for entry in entries], name):
-            self.show_notice(await self.shared.backend().trash.empty([entry.id for entry in entries]), "ready")
+            deletion = self.shared.backend().trash.empty([entry.id for entry in entries])
+            self.show_notice(await self.carry_out(deletion), "ready")
 
     def _require_writable(self, entry: TrashListing) -> None:
         if entry.environment in self.shared.permissions.read_only:

@@ -37,6 +37,7 @@ class FakeTeam:
         return IssuedToken(self.token_list[-1], "gdl_secret")
 
     async def revoke(self, name: str) -> str:
+        name = name.removeprefix("id:")
         if name not in (tokens := {str(token.id): token for token in self.token_list}):
             raise NotFound(f"there is no token {name}")
         self.token_list.remove(tokens[name])

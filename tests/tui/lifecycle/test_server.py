@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from dataclasses import replace
 
 import pytest
@@ -75,6 +76,39 @@ async def test_tasks_are_cancelled_and_followed_and_stay_while_the_server_is_awa
         fake.failures["tasks"] = Trouble("the server does not answer")
         await driven.press("escape")
         await see(driven, "the server does not answer", "reboot alpha")
+
+
+async def test_a_confirmed_change_outlives_its_page(
+    console: Open, fake: FakeBackend, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    asked, answered = asyncio.Event(), asyncio.Event()
+
+    async def cancel_slowly(environment: str, number: int) -> Task:
+        asked.set()
+        await answered.wait()
+        raise Trouble("the task has ended")
+
+    monkeypatch.setattr(fake.team, "cancel_task", cancel_slowly)
+    async with console(SMALL) as driven:
+        await run_command(driven, "tasks")
+        await see(driven, "queued")
+        await driven.press("K", "y")
+        await asked.wait()
+        await driven.press("escape")
+        await wait_for_main_screen(driven)
+        answered.set()
+        await see(driven, "the task has ended")
+
+
+async def test_an_operator_runs_the_plan_of_a_scaling(console: Open, fake: FakeBackend) -> None:
+    on_server(fake, "operate")
+    fake.team.stored_plans = {3: StoredPlan(3, "lab", "scale-pod-up", "web", "ada", NOON, 1, (), (), True)}
+    async with console(SMALL) as driven:
+        await run_command(driven, "plans")
+        await see(driven, "scale-pod-up web")
+        await driven.press("D", "y")
+        await wait_for_main_screen(driven)
+    assert fake.jobs.started == [Job("deploy-plan", "lab", plan=3)]
 
 
 async def test_a_viewer_is_told_the_missing_role_before_any_question(console: Open, fake: FakeBackend) -> None:
