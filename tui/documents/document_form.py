@@ -86,6 +86,13 @@ class DocumentForm:
             self._remove_other_fields(entry.path[:-1])
         self._preset_protection(entry.path)
 
+    def edited(self, text: str) -> DocumentForm:
+        """The form for the editor's text; a change from simulated to real machines adds the line for protection."""
+        form, protected = DocumentForm(text), DocumentForm(text.removesuffix("\n") + "\nprotected: true\n")
+        turns_real = self.at(_PROVIDER) == "simulated" and form.at(_PROVIDER) not in ("simulated", None)
+        is_undecided = self._presets_protection and form.at(_PROTECTED) is None
+        return protected if turns_real and is_undecided and protected.at(_PROTECTED) else form
+
     def _preset_protection(self, changed: Path) -> None:
         """Protect an environment that changes from simulated to real machines, unless the user has decided."""
         self._presets_protection &= changed != _PROTECTED

@@ -250,9 +250,10 @@ class DocumentScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=Fal
         notes = [f"{path or 'the document'}: {text}" for path, text in self.problems.items()]
         try:
             while (edited := await edit_text(self.app, self._text, "environment.yaml", notes)) != self._text:
-                self._text, self.form = edited, DocumentForm(edited)
+                self.form = self.form.edited(edited)
+                self._text = self.form.text
                 attachments = await self._read_attachments(again=True)
-                problems = await self.shared.backend().documents.problems(edited, attachments=attachments)
+                problems = await self.shared.backend().documents.problems(self._text, attachments=attachments)
                 if not problems:
                     break
                 notes = [*map(str, problems), "correct the errors, or close the file unchanged to return to the form"]

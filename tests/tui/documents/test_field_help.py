@@ -76,6 +76,14 @@ def test_protection_comes_with_real_machines_until_the_user_decides() -> None:
         assert form.value(entry(form, "protected")) == protected
 
 
+def test_protection_also_comes_with_real_machines_from_the_editor() -> None:
+    form = DocumentForm("environment: lab\nprovider: {kind: simulated}\n")
+    real = "environment: lab  # mine\nprovider: {kind: openstack}\n"
+    assert form.edited(real).text == f"{real}protected: true\n"
+    for text in (f"{real}protected: false\n", f"{form.text}# mine\n", "["):
+        assert form.edited(text).text == text
+
+
 async def test_a_long_help_does_not_hide_the_cursor(console: Open) -> None:
     async with console(size=(40, 20)) as driven:
         await driven.press("e")
