@@ -29,6 +29,7 @@ _INCIDENTAL = ("record of ", "inventory of ", "endpoints of ", "mark of ", "warn
 _RESTARTING_PHASES = ("recreate-pod", "restart-containers", "recreate-containers")
 _MAIN_PHASES = ("upgrade", "workload", "container", "release")
 _DRAIN = "+cordon, and move "
+_EMPTIED = "data in emptyDir volumes of "
 _WORKLOADS = ("Deployment ", "StatefulSet ", "DaemonSet ")
 _KEEPS_PODS = re.compile(r"[+-]\s*(replicas:? \d+|strategy Recreate)")
 
@@ -78,6 +79,8 @@ def _effects(steps: Sequence[PlanStep]) -> Iterator[_Effect]:
     if drained:
         yield _Effect("Restarts", f"{counted(len(drained), 'drained pod')} ({listed(drained, 3)})")
     yield from (_Effect("Loses", name) for name in names_to_accept([loss for step in steps for loss in step.losses]))
+    subjects = (change.subject for step in steps for change in step.changes)
+    yield from (_Effect("Loses", subject) for subject in subjects if subject.startswith(_EMPTIED))
 
 
 def _on_machines(steps: Sequence[PlanStep]) -> Iterator[_Effect]:
@@ -107,7 +110,7 @@ def _machine_of(step: PlanStep) -> str:
 
 
 def _changes(step: PlanStep) -> Iterator[PlanChange]:
-    omitted = (*_INCIDENTAL, f"{_MACHINE} ")
+    omitted = (*_INCIDENTAL, _EMPTIED, f"{_MACHINE} ")
     return (change for change in step.changes if change.action != "wait" and not change.subject.startswith(omitted))
 
 

@@ -10,7 +10,7 @@ import pytest
 from core.api.backend import BackendApi
 from core.api.operations import JournalQuery
 from core.api.team.errors import NotAllowed
-from core.progress.plan_summary import plan_summary
+from core.progress.plan_summary import plan_summary, removed_machines
 from core.support.errors import Trouble
 from tests.server.serving import Server, backend_of, serving
 from tests.simulator.home import Home
@@ -81,8 +81,9 @@ async def test_a_count_is_set_in_one_run_that_removes_the_machines_of_its_plan(h
     async with backend_of(home) as backend:
         assert await workers_after(backend, 3) == ["kube-2", "kube-3", "kube-4"]
         removed = plan_summary(await backend.runs.action_steps("lab", "alpha", "set-workers", 1))["Removes"]
-        assert plan_summary(await backend.runs.action_steps("lab", "alpha", "scale-workers-down", None))["Removes"]
-        assert (await backend.team.plans("lab"))[0].action == "scale-workers-down"
+        assert removed_machines(await backend.runs.action_steps("lab", "alpha", "scale-workers-down", None)) == [
+            "kube-4"
+        ]
         assert [name in removed for name in ("kube-2", "kube-3", "kube-4")] == [False, True, True]
         assert await workers_after(backend, 1) == ["kube-2"]
         with pytest.raises(Trouble, match="maximum of 3"):

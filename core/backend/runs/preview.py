@@ -62,6 +62,7 @@ def _risks(steps: Sequence[PlanStep], quorums: Sequence[Quorum], deployed: Envir
                 )
     yield from (text for step in steps for text in step.advice)
     yield from (f"the run would fail at {step.title}" for step in steps if step.refused)
-    unseen = [step.id for step in steps if step.trouble and not step.refused]
+    unseen = [step.trouble for step in steps if step.trouble and not step.refused]
     if unseen:
         yield f"{counted(len(unseen), 'step')} could not be probed: the plan may be longer, and lose more"
+        yield f"the first cause: {unseen[0]}"

@@ -92,9 +92,9 @@ def _connection_error(access: Access, error: BaseException, observer: LoginObser
         what = f"cannot resolve {access.address}: {error.strerror}"
         return Unreachable(what, where=access.name, fix="correct the name, or use the machine's IP address")
     if isinstance(error, TimeoutError):
-        what = f"{endpoint} did not respond in time"
+        what = f"SSH at {endpoint} did not respond in time"
     elif isinstance(error, ConnectionRefusedError):
-        what = f"{endpoint} refuses connections"
+        what = f"SSH at {endpoint} refuses connections"
     elif observer.was_cut_off:
         return ConnectionRejected(
             f"{endpoint} closes connections before the login: {error_reason(error)}", where=access.name, fix=_PENALTY

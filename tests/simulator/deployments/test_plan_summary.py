@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from pathlib import Path
 
-from core.api.home.runs import PlanStep
+from core.api.home.runs import PlanChange, PlanStep
 from core.backend import Backend
 from core.progress.plan_summary import machines_first, plan_summary
 from core.store.store import Store
@@ -49,3 +49,11 @@ def test_a_summary_names_what_is_created_restarted_and_lost(tmp_path: Path) -> N
     assert shrunk["Removes"].startswith("1 machine (kube-3)")
     assert grown["Creates"] == "1 machine (kube-4)"
     assert emptied["Loses"] == "alpha"
+
+
+def test_the_scratch_data_of_drained_pods_is_lost() -> None:
+    scratch = "data in emptyDir volumes of pod default/web"
+    changes = tuple(PlanChange("delete", subject, False, ()) for subject in ("machine kube-2", scratch))
+    assert (
+        plan_summary([PlanStep("alpha/kube-2/drain", "alpha", "kube-2", "drain", "", "", changes)])["Loses"] == scratch
+    )

@@ -66,6 +66,7 @@ def test_a_smaller_quorum_and_what_could_not_be_seen_are_risks() -> None:
     assert preview.risks == (
         "etcd of alpha will tolerate the loss of 1, not of 2",
         "1 step could not be probed: the plan may be longer, and lose more",
+        "the first cause: no answer",
     )
 
 
