@@ -40,6 +40,7 @@ from core.kube.diagnosis.workloads import (
 from core.kube.rows import CronJobRow, DaemonSetRow, EndpointSliceRow, IngressRow, ServiceRow
 from core.kube.rows.status_text import pod_ready, pod_summary
 from core.kube.tables.kinds import ENDPOINT_SLICE, JOB, SERVICE
+from core.support.periods import age_text
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,6 +80,9 @@ async def _pod(reader: Reader, target: Target) -> Explanation:
         healthy = f"{target.name} has completed"
     else:
         healthy = f"{target.name} is healthy: {summary.ready} of {count_noun(summary.total, 'container')} ready"
+    if summary.restarted is not None:
+        ago = age_text(max(0, int((reader.now - summary.restarted).total_seconds())))
+        healthy += f"; {count_noun(summary.restarts, 'restart')}, the last {ago} ago"
     return Explanation(diagnose_pod(pod, facts), healthy)
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from contextlib import aclosing
+from copy import deepcopy
 from dataclasses import replace
 from typing import Any
 
@@ -115,5 +116,10 @@ async def test_healthy_and_missing_objects(alpha: World, why: Diagnoses) -> None
     assert (await why.explain(target)).reason == "fine is healthy: 2 of 2 pods ready"
     pod = (await alpha.pods("fine"))[0]
     assert (await why.explain(pod)).reason == f"{pod.name} is healthy: 1 of 1 container ready"
+    status = deepcopy(alpha.running.objects.get("pods", "default", pod.name)["status"])
+    ended = {"terminated": {"exitCode": 1, "finishedAt": "2020-01-01T00:00:00Z"}}
+    status["containerStatuses"][0] |= {"restartCount": 1, "lastState": ended}
+    alpha.running.objects.update_status("pods", "default", pod.name, status)
+    assert "ready; 1 restart, the last " in (await why.explain(pod)).reason
     with pytest.raises(NotFound, match="gone does not exist"):
         await why.explain(alpha.target(POD, "gone"))
