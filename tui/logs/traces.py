@@ -10,7 +10,8 @@ from core.api.live.log_fields import severity
 
 _PART = re.compile(
     r"(?P<exception>Traceback \(most recent|[A-Za-z][\w.$]{0,200}(?:Error|Exception)(?::|$))"
-    r"|$| +(?! |\d|INFO|WARN)"  # Indented, but not a padded level or number.
+    # Indented, but not a padded level or number.
+    r"|$| +(?! |\d|(?:TRACE|DEBUG|INFO|WARN(?:ING)?|ERROR|FATAL|CRITICAL|PANIC)\b)"
     r"|Caused by: |During handling of the above|The above exception was"
     r"|goroutine \d+ \[|created by |\[signal |[a-z][\w./*()-]{1,200}\([^()]{0,200}\)$"
 )

@@ -16,6 +16,7 @@ from tui.dialogs.text import TextScreen
 from tui.logs.buffer import LogBuffer, LogEntry
 from tui.logs.line_style import LineStyle
 from tui.logs.search import LogSearch
+from tui.logs.traces import Traces
 from tui.widgets.json_lines import expand
 from tui.widgets.search_query import parse_query
 
@@ -87,3 +88,10 @@ def test_the_full_view_shows_the_lines_of_a_text_in_json() -> None:
     line = json.dumps({"stack": 'Error: "a"\n\tat b\n', "path": "C:\\new", "message": "one line\n"})
     expected = ['  "stack": |', '    Error: "a"', "        at b", r'  "path": "C:\\new",', r'  "message": "one line\n"']
     assert expand(line)[1:-1] == expected
+
+
+def test_a_padded_level_continues_no_other_line() -> None:
+    traces = Traces()
+    for number, text in enumerate(("GET /healthz 200", " ERROR db down", "    at pay()")):
+        traces.add(number, "web", 0, text)
+    assert traces.without_headless([1, 2], 0) == {1, 2}
