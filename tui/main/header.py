@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
+from core.api.objects import ClusterRef
 from tui.state.live_targets import clusters_of, measured_clusters
 from tui.state.loads import total_load
 from tui.state.shared import SharedState
@@ -19,11 +20,23 @@ _GAP = Span("   ")
 
 
 def header_line(
-    statuses: EnvironmentStatuses, selected: TreeLine | None, width: int, shared: SharedState, watched: int = 0
+    statuses: EnvironmentStatuses,
+    selected: TreeLine | None,
+    width: int,
+    shared: SharedState,
+    watched: int = 0,
+    *,
+    shown: Sequence[ClusterRef] = (),
 ) -> Line:
-    """The path on the left, problems and badges on the right; before these, the facts that fit without cutting it."""
+    """The path on the left, problems and badges on the right; before these, the facts that fit without cutting it.
+
+    Keys act on the clusters that are `shown` in a table; if these are others, they replace the selection.
+    """
     glyphs = shared.glyphs
-    left: Line = (Span(" Gondolier ", "title"), Span("  "), *_path(selected, glyphs))
+    path = _path(selected, glyphs)
+    if not set(shown) <= set(clusters_of(selected)):
+        selected, path = None, (Span(", ".join(map(str, shown)), "strong"),)
+    left: Line = (Span(" Gondolier ", "title"), Span("  "), *path)
     right: Line = (_GAP, Span(f"{watched} watched", "accent")) if watched else EMPTY
     right += (
         *_problems(statuses, glyphs, short=width < 100),

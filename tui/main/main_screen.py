@@ -30,6 +30,7 @@ from tui.main.selection_actions import SelectionActions
 from tui.main.theme_picker import pick_theme
 from tui.main.tree_contents import TreeContents
 from tui.main.usages import ClusterUsages
+from tui.state.console_actions import describe_objects
 from tui.state.feeds import Connect, Feeds
 from tui.state.key_hints import key_hints, rebound, without_shadowed
 from tui.state.pane_tabs import TAB_REPLACEMENTS, TABS, Tab
@@ -175,7 +176,10 @@ class MainScreen(BaseScreen, inherit_bindings=False):
 
     def offers_changed(self) -> None:
         line, shared = self.line, self.shared
-        self.query_one(HeaderLine).show(lambda width: [header_line(self.statuses, line, width, shared, self.watched)])
+        header = partial(
+            header_line, self.statuses, line, shared=shared, watched=self.watched, shown=self.pane.clusters
+        )
+        self.query_one(HeaderLine).show(lambda width: [header(width)])
         hints = key_hints(self.actions.offers, self._widget_keys(), shared.keys, tree_hidden=self.panes.hides_tree)
         hints = without_shadowed(hints, self.focused if self.pane.has_focus_within else None, shared.keys)
         self.query_one(KeyLine).show_hints(self.actions.with_command_hints(hints))
@@ -371,7 +375,7 @@ class MainScreen(BaseScreen, inherit_bindings=False):
         """A short description of the selection."""
         objects = self.chosen
         if objects:
-            return str(objects[0]) if len(objects) == 1 else f"{len(objects)} {objects[0].kind.resource}"
+            return describe_objects(objects)
         return f"{self.line.key[-1]}, {self.line.noun}" if self.line is not None else "nothing yet"
 
     def action_leave(self) -> None:

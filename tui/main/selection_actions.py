@@ -94,7 +94,7 @@ class SelectionActions:
             # Each press is meant as one more step.
             start_worker(self._screen, work, "actions", exclusive=False)
         else:
-            start_opening(self._screen, work, offer.title)
+            start_opening(self._screen, work, offer.title, offer.subject)
 
     def _refuse(self, offer: Offer) -> None:
         def holds() -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import field, replace
 
@@ -213,8 +214,21 @@ class Offer:
         """The name of the object that the action applies to, or the number of objects."""
         objects = self.selection.objects
         if self.is_live and objects:
-            return str(objects[0]) if len(objects) == 1 else f"{len(objects)} {objects[0].kind.resource}"
+            return describe_objects(objects)
         return self.selection.place or self.selection.environment.environment
+
+    @property
+    def subject(self) -> str:
+        """Identifies what the action applies to, also among namesakes."""
+        return repr((self.selection.environment.environment, self.selection.place, self.selection.objects))
+
+
+def describe_objects(objects: Sequence[Target]) -> str:
+    """The name of one object, or how many there are of each kind."""
+    if len(objects) == 1:
+        return str(objects[0])
+    counts = Counter((target.kind.kind.lower(), target.kind.resource) for target in objects)
+    return ", ".join(f"{count} {plural if count > 1 else singular}" for (singular, plural), count in counts.items())
 
 
 def offers(line: TreeLine | None, permissions: Permissions | None = None) -> list[Offer]:

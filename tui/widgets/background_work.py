@@ -32,12 +32,12 @@ def start_worker(
     return node.run_worker(cast("Any", run_guarded), name=group, group=group, exclusive=exclusive)
 
 
-def start_opening(node: DOMNode, work: Callable[[], Coroutine[Any, Any, None]], title: str) -> None:
+def start_opening(node: DOMNode, work: Callable[[], Coroutine[Any, Any, None]], title: str, subject: str = "") -> None:
     """Start what the user asked for, unless it is in progress; the screen shows the title until it has ended.
 
-    The user may already type for what it opens.
+    `subject` tells apart work of the same title. The user may already type for what it opens.
     """
-    alike = (worker for worker in node.workers if worker.node is node and worker.name == title)
+    alike = (worker for worker in node.workers if worker.node is node and worker.name == title + subject)
     earlier = next((worker for worker in alike if not worker.is_finished), None)
     # Behind a page, the earlier work only waits for that page to close.
     if earlier is not None and node.screen is node.app.screen:
@@ -48,7 +48,7 @@ def start_opening(node: DOMNode, work: Callable[[], Coroutine[Any, Any, None]], 
         show_wait(title)
         await work()
 
-    worker = start_worker(node, run_visibly, title, exclusive=False)
+    worker = start_worker(node, run_visibly, title + subject, exclusive=False)
     node.post_message(ViewOpening(lambda: not worker.is_finished))
 
 

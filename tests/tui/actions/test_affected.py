@@ -4,11 +4,16 @@ from __future__ import annotations
 
 import pytest
 
+from core.actions import action
 from core.api.home.runs import PlanChange, PlanStep, Preview
+from core.api.objects import Target
+from core.kube.tables.kinds import JOB, STATEFUL_SET
 from core.support.errors import Unreachable
 from tests.tui.conftest import Open
 from tests.tui.driving import dialog
 from tests.tui.fakes.backend import FakeBackend
+from tests.tui.fakes.data import ALPHA, lab
+from tui.state.console_actions import Permissions, describe_objects, offer_for
 
 pytestmark = pytest.mark.usefixtures("live_objects")
 
@@ -33,3 +38,11 @@ async def test_without_a_plan_the_question_says_so(console: Open, fake: FakeBack
         await driven.select("lab", "alpha")
         await driven.press("minus")
         assert "Which machine is removed is unknown: no answer" in await dialog(driven)
+
+
+def test_marked_objects_are_counted_by_kind_and_told_from_others() -> None:
+    job, other_job, database = Target(ALPHA, JOB, "a"), Target(ALPHA, JOB, "b"), Target(ALPHA, STATEFUL_SET, "db")
+    assert describe_objects([job, other_job, database]) == "2 jobs, 1 statefulset"
+    first, second = (offer_for(action("delete"), [each, database], lab(), Permissions()) for each in (job, other_job))
+    assert first.title == second.title
+    assert first.subject != second.subject
