@@ -45,7 +45,7 @@ class ClusterUsages:
                 await asyncio.sleep(_POLL_SECONDS)
             async for usage in screen.shared.backend().tables.usage(cluster):
                 screen.shared.usages[cluster] = usage
-                if usage.nodes.keys() - sizes.keys():
+                if usage.nodes.keys() - sizes.keys() or (sizes and not any(cores for cores, _ in sizes.values())):
                     screen.pane.usage_changed()
                     sizes = dict.fromkeys(usage.nodes, (0.0, 0.0)) | await self._allocatable(cluster)
                 latest = ((name, points[-1]) for name, points in usage.nodes.items())

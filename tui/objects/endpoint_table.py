@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
+from functools import partial
 
 from core.api.status import EndpointStatus
 from core.api.views import Reachability
 from tui.objects.endpoints import address_of, name_of, scope_rank
-from tui.widgets.glyphs import TONE_OF, State
+from tui.widgets.glyphs import FAULTS, TONE_OF, State
 from tui.widgets.table import Column, Table, natural_key
 
 KEYS = (
@@ -69,8 +70,16 @@ def endpoint_table(results: Results) -> Table[EndpointRow]:
             Column("CONTAINER PORT", lambda row, now: f"{row.endpoint.container_port}/{row.endpoint.protocol.upper()}",
                    lambda row: (row.endpoint.container_port,), right=True),
         ],
-        lambda row: reachability_state(results, row.key) if row.key in results else row.behind,
+        partial(_state, results),
     )  # fmt: skip
+
+
+def _state(results: Results, row: EndpointRow) -> State:
+    """A check may be old, so it never hides what is wrong behind the endpoint now."""
+    if row.key not in results:
+        return row.behind
+    checked = reachability_state(results, row.key)
+    return row.behind if row.behind in (*FAULTS, "stale") and checked in ("ready", "unknown") else checked
 
 
 def reachability_state(results: Results, key: str) -> State:

@@ -87,6 +87,7 @@ class Discovery:
         self._shared.permissions = replace(self._shared.permissions, rights=Rights(answers))
         self._shared.kinds.pop(cluster, None)
         self._shared.usages.pop(cluster, None)
+        self._shared.loads.pop(cluster, None)
 
     async def kinds(self, cluster: ClusterRef) -> Sequence[Kind]:
         """The kinds of objects that a cluster serves, queried once.

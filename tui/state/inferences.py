@@ -85,4 +85,5 @@ def _obstacles(component: ComponentStatus, cluster: ComponentStatus | None) -> I
     elif component.published and 0 < len(failing) == sum(node.role == "gateway" for node in cluster.nodes):
         reason = "GatewaysFailing" if any(node.ready for node in failing) else "Unreachable"
         names = ", ".join(node.name for node in failing)
-        yield ConditionStatus(REACHABLE, "False", reason, f"its pods run, but no gateway is working ({names})")
+        verb = "is working" if reason == "Unreachable" else "is known to work"
+        yield ConditionStatus(REACHABLE, "False", reason, f"its pods run, but no gateway {verb} ({names})")

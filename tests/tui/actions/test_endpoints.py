@@ -15,7 +15,7 @@ from tests.tui.conftest import Open
 from tests.tui.driving import Driven
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import ENDPOINTS
-from tui.objects.endpoint_table import EndpointRow
+from tui.objects.endpoint_table import EndpointRow, endpoint_table
 
 
 async def open_endpoints(driven: Driven, *line: str) -> None:
@@ -118,3 +118,8 @@ async def test_the_reachability_check_connects_to_the_endpoint() -> None:
     assert refused.text == "connection refused"
     assert (await reachability(replace(endpoint, scope="internal"))).text == "only in its cluster"
     assert (await reachability(replace(endpoint, protocol="udp"))).reachable is None
+
+
+def test_an_earlier_check_does_not_hide_a_failure() -> None:
+    row = EndpointRow(ENDPOINTS[0], "failed")
+    assert endpoint_table({row.key: Reachability(True, 0.1, "answers")}).state(row) == "failed"

@@ -271,6 +271,15 @@ def test_the_header_of_a_context_has_user_version_and_load() -> None:
     shared.loads[prod] = {"small": Load(1, 1, 2, 2), "large": Load(1, 8, 6, 8)}
     header = header_line(EnvironmentStatuses(), next(context_lines(shared.contexts)), 80, shared)
     assert " ".join(plain(header).split()) == "Gondolier @prod user ada k8s 1.36.4 CPU 25% MEM 90%"
+    other = [ClusterRef.of_context("dev")]
+    header = header_line(EnvironmentStatuses(), next(context_lines(shared.contexts)), 80, shared, shown=other)
+    assert plain(header).split() == ["Gondolier", "@dev"]
+
+
+def test_a_gateway_that_cannot_be_checked_is_marked_but_no_outage() -> None:
+    lines = lines_of(seen(lab_of(replace(without("gateway-1"), nodes=alpha().nodes), WEB)))
+    assert lines["gateway-1"].state == "degraded"
+    assert "no gateway is known to work" in lines["web"].component.conditions[-1].message
 
 
 @pytest.mark.parametrize(("name", "status"), [("healthy", HEALTHY), ("broken", BROKEN)])
@@ -294,3 +303,7 @@ async def test_the_overview_matches_its_snapshots(name: str, status: Environment
 
 def test_a_gateway_that_is_known_to_be_down_is_a_fault() -> None:
     assert "▲ GatewaysServing gateway-1: this machine is not running" in overview(lines_of(seen(BROKEN))["alpha"])
+
+
+def test_a_sound_cluster_names_its_failing_applications_first() -> None:
+    assert overview(lines_of(seen(lab_of(alpha(), WEB, jobs())))["alpha"])[1] == "applications with a fault: queue"

@@ -30,9 +30,17 @@ def verdict(line: TreeLine, diagnosis: str, hints: Hints, now: float) -> Sheet:
         causes.append(
             diagnosis.removeprefix(f"{line.title} ") or next(_causes(line), "").removeprefix(f"{line.title}: ")
         )
+    elif line.kind == "cluster" and branch.stale_since is None:
+        causes += _failing_applications(line)
     headline = f"{line.title}: {branch.staleness(now) or _label(line)}"
     keys = [key for key in _keys(line, hints) if key]
     return Sheet(line.shown_state, headline, counts(line), [cause for cause in causes if cause], keys)
+
+
+def _failing_applications(line: TreeLine) -> list[str]:
+    """A sound cluster is only half the answer."""
+    names = [part.name for part in parts_of(line) if component_state(line.environment, part) in FAULTS]
+    return [f"applications with a fault: {', '.join(names)}"] if names else []
 
 
 def _label(line: TreeLine) -> str:
