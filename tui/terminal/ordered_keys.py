@@ -85,6 +85,7 @@ class OrderedKeysApp(App[None], inherit_bindings=False):
                 self._settling = asyncio.create_task(self._settle())
             if isinstance(event, Key) and not keeps_focus:
                 self._answer(event)
+                self._return_to_prompt(event)
             await super().on_event(event)
 
     def _answer(self, event: Key) -> None:
@@ -93,6 +94,13 @@ class OrderedKeysApp(App[None], inherit_bindings=False):
             line.key_pressed(event.key)
         if not is_bound(self.screen, event.key) and (text := self.explain_key(event)):
             self.screen.post_message(Notice(text, "unknown"))
+
+    def _return_to_prompt(self, event: Key) -> None:
+        """Let Escape close a visible prompt, also after a click has moved the focus elsewhere."""
+        if event.key == "escape":
+            prompts = [line for line in self.screen.query("PromptLine") if line.is_on_screen]
+            if prompts and self.focused not in prompts:
+                self.screen.set_focus(prompts[-1])
 
     def explain_key(self, event: Key) -> str:
         """What to tell the user about a key without a binding; widgets with `on_key` may have a use for it."""

@@ -95,7 +95,8 @@ class Session:
     def _is_home(self) -> bool:
         """On the tree; with k9s' keys, a table is home, too."""
         main = self._app.main
-        on_table = self._keymap == "k9s" and main.view is not None and not main.query("Input")
+        asks = any(prompt.is_on_screen for prompt in main.query("Input"))
+        on_table = self._keymap == "k9s" and main.view is not None and not asks
         return self._app.screen is main and (main.focused is main.environments or on_table)
 
 

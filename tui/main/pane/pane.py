@@ -100,9 +100,10 @@ class Pane(Stack):
         self.post_message(self.TabOpened(tab))
 
     def focus_content(self) -> None:
-        """Focus the scrollable widget of the open tab."""
+        """Focus the scrollable widget of the open tab, or an open prompt, whose letters must not become actions."""
         content = self.content
-        (content.target if isinstance(content, PaneTab) else content).focus()
+        prompts = (*self.screen.query_children("PromptLine"), *content.query("PromptLine"))
+        next(iter(prompts), content.target if isinstance(content, PaneTab) else content).focus()
 
     async def on_tab_line_tab_clicked(self, event: TabLine.TabClicked) -> None:
         event.stop()
