@@ -21,6 +21,7 @@ from core.kube.tables.kinds import CLAIM, DAEMON_SET, DEPLOYMENT, POD, REPLICA_S
 from core.support.errors import NotFound, Trouble
 
 T = TypeVar("T")
+D = TypeVar("D")
 
 _HASH = "pod-template-hash"
 _LONG_AGO = datetime.min.replace(tzinfo=UTC)
@@ -64,7 +65,7 @@ class Reader:
             owners = {each.metadata.uid for each in sets if _is_owned(each, owners)}
         return [pod for pod in pods if _is_owned(pod, owners)]
 
-    async def attempt(self, description: str, request: Callable[[], Awaitable[T]], default: T) -> T:
+    async def attempt(self, description: str, request: Callable[[], Awaitable[T]], default: D) -> T | D:
         """The result of a request, or `default` with a note that it cannot be read."""
         try:
             return await request()

@@ -116,7 +116,9 @@ async def test_healthy_and_missing_objects(alpha: World, why: Diagnoses) -> None
     assert (await why.explain(target)).reason == "fine is healthy: 2 of 2 pods ready"
     pod = (await alpha.pods("fine"))[0]
     assert (await why.explain(pod)).reason == f"{pod.name} is healthy: 1 of 1 container ready"
-    status = deepcopy(alpha.running.objects.get("pods", "default", pod.name)["status"])
+    stored = alpha.running.objects.get("pods", "default", pod.name)
+    assert stored is not None
+    status = deepcopy(stored["status"])
     ended = {"terminated": {"exitCode": 1, "finishedAt": "2020-01-01T00:00:00Z"}}
     status["containerStatuses"][0] |= {"restartCount": 1, "lastState": ended}
     alpha.running.objects.update_status("pods", "default", pod.name, status)

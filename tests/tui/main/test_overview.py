@@ -279,7 +279,7 @@ def test_the_header_of_a_context_has_user_version_and_load() -> None:
 def test_a_gateway_that_cannot_be_checked_is_marked_but_no_outage() -> None:
     lines = lines_of(seen(lab_of(replace(without("gateway-1"), nodes=alpha().nodes), WEB)))
     assert lines["gateway-1"].state == "degraded"
-    assert "no gateway is known to work" in lines["web"].component.conditions[-1].message
+    assert "no gateway is known to work" in overview(lines["web"])[1]
 
 
 @pytest.mark.parametrize(("name", "status"), [("healthy", HEALTHY), ("broken", BROKEN)])
