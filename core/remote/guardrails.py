@@ -24,10 +24,9 @@ _GUARDED_AS = {
 async def refuse_guarded(client: Client, name: str, environment: str, place: str = "") -> None:
     """Raises `Refusal` where a guardrail denies this action; only a rule about the action costs a request."""
     rails, action = read_guardrails(), next((known for known in ACTIONS if known.id == name), None)
+    may_deny = rails.problem or any(rule.deny and matches(rule.actions, [name]) for rule in rails.rules)
     # The server refuses an unknown action.
-    if action is None or not (
-        rails.problem or any(rule.deny and matches(rule.actions, [name]) for rule in rails.rules)
-    ):
+    if action is None or not may_deny:
         return
     try:
         status = await client.get(path_of(environment), EnvironmentStatus)
