@@ -8,8 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from io import TextIOWrapper
+from traceback import format_exc
 from typing import Any
 
+from rich.text import Text
 from textual._xterm_parser import XTermParser
 from textual.app import App
 from textual.binding import Binding, BindingsMap
@@ -19,6 +21,8 @@ from textual.message import Message
 from textual.screen import Screen
 from textual.strip import Strip
 from textual.widget import Widget
+
+from core.support.cleaning import clean_line
 
 # Bindings
 
@@ -78,6 +82,18 @@ class HoldableScreen(Screen[None], inherit_bindings=False):
         # The compositor keeps their regions for the next frame.
         self._compositor.update_widgets(self._dirty_widgets)
         self._dirty_widgets.clear()
+
+
+# Crashes
+
+
+class DiscreetApp(App[None], inherit_bindings=False):
+    """Reports a crash without the local variables that Textual adds, which may hold passphrases and Secrets."""
+
+    def _fatal_error(self) -> None:
+        from core.support.redact import redact
+
+        self.panic(Text("\n".join(map(clean_line, redact(format_exc()).splitlines()))))
 
 
 # Input and drivers

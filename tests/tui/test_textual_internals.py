@@ -86,6 +86,7 @@ def test_no_other_class_uses_or_overrides_a_private_member_of_textual() -> None:
     assert shared_names == {
         f"{textual_internals.__name__}.{name}"
         for name in (
+            "DiscreetApp._fatal_error",
             "HoldableScreen._compositor",
             "HoldableScreen._compositor_refresh",
             "HoldableScreen._dirty_widgets",

@@ -8,14 +8,13 @@ from collections.abc import Mapping, Sequence
 from functools import cached_property
 from typing import Any
 
-from textual.app import App
 from textual.events import Event, Key, Paste
 from textual.keys import format_key
 from textual.screen import Screen
 
 from tui.key_names import key_name
 from tui.terminal.asyncio_internals import has_ready_callbacks
-from tui.textual_internals import bindings_of, is_bound
+from tui.textual_internals import DiscreetApp, bindings_of, is_bound
 from tui.widgets.messages import Notice, ViewOpening
 from tui.widgets.notice_line import NoticeLine
 
@@ -33,7 +32,7 @@ _MOVES = frozenset({"move", "cursor", "cursor_to", "page", "page_up", "page_down
 """Actions that move in a list or text and open nothing."""
 
 
-class OrderedKeysApp(App[None], inherit_bindings=False):
+class OrderedKeysApp(DiscreetApp, inherit_bindings=False):
     """An app in which no key overtakes another one.
 
     Textual sends each key to the widget that has the focus when the key arrives, but runs the bindings of that key
