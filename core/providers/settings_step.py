@@ -72,7 +72,7 @@ def _settings_step(context: MachineContext, node: Node, settings: MachineSetting
 def _hidden_content(entry: DeclaredFile) -> str:
     """Root may run it, so whoever deploys the plan has to know."""
     file = f"{entry.file.path} (mode {entry.file.mode:04o}, from {entry.source})"
-    return f"somebody who may not deploy has chosen the hidden content of {file}; check it before you deploy this plan"
+    return f"this plan's author may not deploy, and can choose the hidden content of {file}; check it first"
 
 
 def _unknown_readers(comparison: Comparison) -> list[str]:
