@@ -13,6 +13,9 @@ from core.model.schema.providers import ProviderModel
 _SPARE = range(2, 11)
 """The host numbers of an assigned subnet between its bridge and its first machine."""
 
+_SIMULATED = IPv4Network("127.1.0.0/16")
+"""On the loopback interface, below the networks of simulated machines."""
+
 _FIRST_IN_CLOUD = 5
 """The lower host numbers of a cloud's subnet are left to its router and DHCP agents."""
 
@@ -31,8 +34,8 @@ def shared_address_contradictions(declaration: Declaration) -> Iterator[Contradi
 
 
 def _allowed_instead(address: IPv4Address, provider: ProviderModel) -> str:
-    if not provider.MOVES_ADDRESSES:
-        return "no address: only machines of the providers nspawn, inventory and openstack can share one"
+    if provider.SIMULATED:
+        return "" if address in _SIMULATED else f"an address in {_SIMULATED}, which no simulated machine gets"
     if provider.assigned_subnet:
         spare = [IPv4Network(provider.assigned_subnet).network_address + number for number in _SPARE]
         return "" if address in spare else f"an address from {spare[0]} to {spare[-1]}, which no machine gets"

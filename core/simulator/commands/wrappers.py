@@ -21,7 +21,7 @@ TERMINATED = 143
 async def shell(call: Call) -> int:
     """`sh -c TEXT NAME ARGUMENT…`, and `sh -s ARGUMENT…` with the text as input."""
     words = call.arguments
-    if words[:1] == ("-c",) and len(words) > 1:
+    if words[:1] in (("-c",), ("-euc",)) and len(words) > 1:
         numbered = {str(number): value for number, value in enumerate(words[2:])}
         return await run_text(replace(call, environ={**call.environ, **numbered}), words[1])
     if words[:1] == ("-s",):

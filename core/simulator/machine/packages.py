@@ -133,6 +133,7 @@ AVAILABLE_PACKAGES: Mapping[str, Package] = {
     "iproute2": Package("6.15.0-1", ("/usr/sbin/ip",)),
     "ipset": Package("7.22-1", ("/usr/sbin/ipset",)),
     "iptables": Package("1.8.11-2", ("/usr/sbin/iptables",)),
+    "keepalived": Package("1:2.3.3-1", ("/usr/sbin/keepalived",)),
     "kmod": Package("34.2-2", ("/usr/sbin/modprobe",)),
     "nfs-common": Package("1:2.8.3-1"),
     "nftables": Package("1.1.3-1", ("/usr/sbin/nft",)),

@@ -387,5 +387,6 @@ def _expand(argv: tuple[str, ...], environ: dict[str, str]) -> tuple[str, ...]:
         if re.fullmatch(r"\$\w+", word):
             words += environ.get(word[1:], "").split()
         else:
-            words.append(_VARIABLE.sub(lambda variable: environ.get(variable[1] or variable[2], ""), word))
+            parts = (_VARIABLE.sub(lambda name: environ.get(name[1] or name[2], ""), part) for part in word.split("$$"))
+            words.append("$".join(parts))
     return tuple(words)

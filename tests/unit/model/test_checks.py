@@ -238,6 +238,8 @@ A_CLOUD = {"kind": "openstack", "cloud": "c", "flavor": "f", "image": "i", "acce
         ({"kind": "nspawn"}, "10.77.0.1", False),
         ({"kind": "nspawn"}, "10.77.0.11", False),
         ({"kind": "simulated"}, "10.77.0.5", False),
+        ({"kind": "simulated"}, "127.0.0.1", False),
+        ({"kind": "simulated"}, "127.1.0.5", True),
         (A_CLOUD, "10.76.0.250", True),
         (A_CLOUD, "10.76.0.1", False),
         (A_CLOUD, "10.77.0.5", False),

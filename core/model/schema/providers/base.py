@@ -28,9 +28,6 @@ class ProviderModel(Declared):
     HAS_CLUSTER: ClassVar[bool] = False
     """Whether the provider is an existing cluster, so that the document declares none."""
 
-    MOVES_ADDRESSES: ClassVar[bool] = False
-    """Whether a machine can take a further address by announcing it, as VRRP does."""
-
     SERVES_CLUSTERS: ClassVar[bool] = False
     """Whether it is a cloud that may have volumes and load balancers for the software in a cluster."""
 

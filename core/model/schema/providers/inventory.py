@@ -58,7 +58,6 @@ class InventoryMachine(SshLogin, _Named):
 class Inventory(ProviderModel):
     """Existing machines."""
 
-    MOVES_ADDRESSES: ClassVar[bool] = True
     LIMITS_CLOUD_SCOPE: ClassVar[bool] = False
 
     kind: Literal["inventory"] = Field("inventory", description="inventory")

@@ -25,7 +25,6 @@ class Nspawn(ProviderModel):
     `image` is a root archive or directory; by default, debootstrap creates one. `memory` and `cpus` limit each machine.
     """
 
-    MOVES_ADDRESSES: ClassVar[bool] = True
     FIXED: ClassVar[tuple[str, ...]] = ("subnet", "bridge")
 
     kind: Literal["nspawn"] = Field("nspawn", description="nspawn")

@@ -37,7 +37,6 @@ class OpenStack(ProviderModel):
     ports of scope public. `reach` is how the operator reaches the machines.
     """
 
-    MOVES_ADDRESSES: ClassVar[bool] = True
     SERVES_CLUSTERS: ClassVar[bool] = True
     FIXED: ClassVar[tuple[str, ...]] = ("cloud", "region", "project", "network", "subnet", "router", "user")
 
