@@ -133,6 +133,9 @@ def _split_output(output: str) -> tuple[defaultdict[str, list[list[str]]], list[
         if "\t" in line:
             name, *fields = line.split("\t")
             rows[name].append(fields)
+        elif line.startswith("\\"):
+            # The mark of a name with doubled backslashes (coreutils' manual, "cksum output modes").
+            rows["sum"].append([line[1:65], line[67:].replace("\\\\", "\\")])
         elif len(line) > 66 and line[64] == " ":
             rows["sum"].append([line[:64], line[66:]])
     if not rows["clock"] or not rows["arch"]:

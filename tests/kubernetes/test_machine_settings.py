@@ -27,6 +27,9 @@ ExecStart=/bin/sleep infinity
 WantedBy=multi-user.target
 """
 
+MOUNT = r"mnt-site\x2ddata.mount"
+MOUNT_UNIT = "[Mount]\nWhat=tmpfs\nWhere=/mnt/site-data\nType=tmpfs\n[Install]\nWantedBy=local-fs.target\n"
+
 BEFORE = f"""
 echo own >/etc/site.conf; chown daemon:adm /etc/site.conf; chmod 640 /etc/site.conf; ln -s nowhere /etc/site.link
 printf '{UNIT}' | sed s/site.read/own.read/ >/etc/systemd/system/own.service; systemctl enable --now own
@@ -35,7 +38,7 @@ printf '{UNIT}' | sed s/site.read/own.read/ >/etc/systemd/system/own.service; sy
 STATE = """
 stat -c '%N %U %G %a %Y' /etc/site*; cat /etc/site.conf /run/own.read
 cat /proc/sys/net/ipv4/ip_local_reserved_ports /proc/sys/net/ipv4/tcp_rmem
-systemctl show -p LoadState,ActiveState,UnitFileState own site
+systemctl show -p LoadState,ActiveState,UnitFileState own site; grep site-data /proc/mounts
 ls -d /srv/* /var/lib/gondolier-settings /etc/sysctl.d/zz-* /etc/systemd/system/*/site* /etc/containerd/conf.d || true
 """
 
@@ -115,8 +118,9 @@ def settings(text: str, *further: dict[str, Any]) -> dict[str, Any]:
         {"path": "/etc/site.conf", "content": text, "restarts": ["site", "own"]},
         {"path": "/etc/site.link", "content": "no link\n"},
         {"path": "/lib/systemd/system/site.service", "content": UNIT},
+        {"path": f"/etc/systemd/system/{MOUNT}", "content": MOUNT_UNIT},
     ]
-    return {"sysctls": SYSCTLS, "units": ["site", "own"], "files": [*files, *further]}
+    return {"sysctls": SYSCTLS, "units": ["site", "own", MOUNT], "files": [*files, *further]}
 
 
 def test_a_docker_host(site: Site, tmp_path: Path) -> None:
@@ -130,6 +134,7 @@ def test_a_docker_host(site: Site, tmp_path: Path) -> None:
     assert "sesame" not in site.run("plan") + site.run("deploy")
     assert site.shell("cd /srv/deep/er; stat -c '%U %G %a' .word; cat .word") == "daemon adm 600\nsesame-street\n\n"
     assert "one\none\n30000-32767\n4096\t65536\t1048576\n" in site.shell(STATE)
+    assert "tmpfs /mnt/site-data" in site.shell(STATE)
 
     site.shell("systemctl disable --now site")
     site.declare(**host, **settings("two\n", secret))

@@ -28,7 +28,8 @@ look() {
 }
 
 differing() {
-    printf '%s' "$shown" | sha256sum -c --quiet 2>/dev/null | sed -n 's/: FAILED$//p' | while IFS= read -r path; do
+    # sha256sum may double the backslashes of a name, and then begins its line with one.
+    printf '%s' "$shown" | sha256sum -c --quiet 2>/dev/null | sed -n '/^\\/{s///;s/\\\\/\\/g};s/: FAILED$//p' | while IFS= read -r path; do
         find "$path" -maxdepth 0 -type f -size -129b -printf 'content\t%p\t' -exec base64 -w0 {} \; -printf '\n'
     done
 }

@@ -29,9 +29,9 @@ failed() {
     exit 1
 }
 
-# Both print "SHA256 *PATH"; openssl uses the processor's own SHA instructions.
+# Both print "SHA256 *PATH"; openssl uses the processor's own SHA instructions. With -z, no backslash is escaped.
 digests() {
-    if command -v openssl >/dev/null 2>&1; then openssl dgst -sha256 -r "$@"; else sha256sum -b -- "$@"; fi
+    if command -v openssl >/dev/null 2>&1; then openssl dgst -sha256 -r "$@"; else sha256sum -bz -- "$@" | tr '\0' '\n'; fi
 }
 
 changed() {

@@ -138,7 +138,7 @@ def _line(operation: str, path: str, *, digest: str = "-", size: str = "-", mode
 
 
 def _checked_path(path: str) -> str:
-    if not path.startswith("/") or path != path.strip() or any(character in path for character in "\n\t\\\0"):
+    if not path.startswith("/") or path != path.strip() or any(character in path for character in "\n\t\0"):
         raise Trouble(
             f"{path!r} is not a valid path on a machine", fix="use an absolute path without special characters"
         )

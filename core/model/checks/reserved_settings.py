@@ -18,7 +18,7 @@ MINIMUMS = {"fs.inotify.max_user_instances": 8192}
 
 _FREE_PATHS = (
     *("/var/lib/gondolier-data/*", "/etc/kubernetes/manifests/*", "/var/lib/kubelet/seccomp/*"),
-    "/etc/containerd/conf.d/*",
+    *("/etc/containerd/conf.d/*", r"/etc/systemd/system/var-lib-gondolier\x2d*.mount"),
 )
 """Places for users among ours."""
 

@@ -18,7 +18,10 @@ _LINKS = {f"/{name}/": f"/usr/{name}/" for name in ("bin", "sbin", "lib", "lib64
 _LINKS |= {"/var/run/": "/run/", "/var/lock/": "/run/lock/"}
 """Folders that are links on Debian and Ubuntu (file-hierarchy(7), "Compatibility symlinks")."""
 
-_PATH = "a file's absolute path, without `//`, `.`, `..`, spaces and backslashes"
+_ESCAPE = re.compile(r"\\x[0-9a-f]{2}")
+"""How a unit's name spells a dash in a path, among others (systemd.unit(5), "String escaping")."""
+
+_PATH = r"a file's absolute path, without `//`, `.`, `..`, spaces, and backslashes other than systemd's `\x2d`"
 _UNIT = "a service, socket, timer, path, mount or automount of systemd, such as iscsid or fstrim.timer"
 _UNIT_TYPES = (".service", ".socket", ".timer", ".path", ".mount", ".automount")
 _OTHER_UNIT_TYPES = (".target", ".device", ".slice", ".scope", ".swap")
@@ -42,14 +45,14 @@ def unit_name(text: str) -> str:
 
 
 def _path(text: str) -> str:
-    is_plain = text.isprintable() and re.fullmatch(r"(/[^/\\\s]{1,200}){1,20}", text)
+    is_plain = text.isprintable() and re.fullmatch(r"(/[^/\\\s]{1,200}){1,20}", _ESCAPE.sub("_", text))
     if not is_plain or f"{text}/" in _LINKS or {".", ".."} & set(text.split("/")):
         raise invalid_value(_PATH)
     return text
 
 
 def _unit(text: str) -> str:
-    stem = unit_name(text).rpartition(".")[0]
+    stem = _ESCAPE.sub("_", unit_name(text)).rpartition(".")[0]
     if text.endswith(_OTHER_UNIT_TYPES) or not re.fullmatch(r"(?a)\w[\w:.-]{0,119}(@[\w:.-]{1,120})?", stem):
         raise invalid_value(_UNIT)
     return text

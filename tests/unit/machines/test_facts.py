@@ -17,10 +17,12 @@ from core.machines.facts import gather, gather_host
 from core.machines.facts_parser import parse_facts, parse_host_facts, requests, sysctl_path
 from core.machines.observed import UnitFact
 from core.machines.scripts import script
+from core.machines.ssh.connection import Connection
 from core.machines.ssh.connections import Connections
 from core.machines.state import Binary, DesiredState, Directory, File, Unit, combine
 from core.support.errors import Trouble
 from core.support.programs import Completed
+from tests.unit.machines.conftest import SshdMaker
 
 RECORDED = """\
 clock\t1795433000.5
@@ -129,6 +131,19 @@ async def test_paths_of_a_real_machine_are_seen_in_one_command(connections: Conn
     assert (names["wrong name"].content, names["right"].content) == (b"before", None)
     assert names["right"].changed == pytest.approx((tmp_path / "right").stat().st_ctime, abs=1e-3)
     assert abs(facts.clock - time.time()) < 60
+
+
+@pytest.mark.parametrize("missing", ["nothing", "openssl"])
+async def test_a_backslash_in_a_name_is_written_and_seen(new_sshd: SshdMaker, tmp_path: Path, missing: str) -> None:
+    (programs := tmp_path / "bin").mkdir()
+    for program in Path("/usr/bin").iterdir():
+        if program.name != missing:
+            (programs / program.name).symlink_to(program)
+    machine, file = Connection(new_sshd(PATH=str(programs)).access()), File(rf"{tmp_path}/a\x2db.mount", b"before")
+    await machine.put(file)
+    [fact] = (await gather(machine, DesiredState(files=(File(file.path, b"after"),)))).paths.values()
+    await machine.close()
+    assert (fact.content, fact.sha256) == (b"before", hashlib.sha256(b"before").hexdigest())
 
 
 async def test_kernel_settings_and_packages_of_a_real_machine(connections: Connections) -> None:

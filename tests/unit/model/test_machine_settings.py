@@ -112,7 +112,8 @@ def test_other_ways_to_our_files_are_refused(path: str) -> None:
         {"sysctls": {"net.ipv4.conf.eth0/5.rp_filter": 1, "net/ipv4/conf/eth0.5/rp_filter": 2}},
         {"sysctls": {"vm.swappiness": 1}, "provider": "nspawn"},
         *({"packages": [name]} for name in ("openssh-server-", "-o", "a=1", "containerd.io")),
-        *({"units": [name]} for name in ("kubelet", "reboot.target", "getty@", "--now", "ssh*", "a b")),
+        *({"units": [name]} for name in ("kubelet", "reboot.target", "getty@", "--now", "ssh*", "a b", r"a\b")),
+        {"files": [file(r"/etc/a\n")]},
         {"modules": ["-r"]},
         {"files": [file("/lib/a"), file("/usr/lib/a")]},
         {"files": [file("/etc/a"), file("/etc/a/b")]},
@@ -135,6 +136,11 @@ def test_the_users_own_places_are_free() -> None:
     paths = ("/etc/containerd/conf.d/a.toml", "/etc/containerd/certs.d/r.test/hosts.toml", "/usr/local/bin/mine")
     assert problems(files=list(map(file, paths)), sysctls={"fs.inotify.max_user_instances": 16384}) == []
     assert problems(HOST, files=[file("/etc/haproxy/haproxy.cfg", restarts=["docker"])], units=["haproxy"]) == []
+
+
+def test_a_disk_can_be_mounted_for_local_volumes() -> None:
+    unit = r"var-lib-gondolier\x2dvolumes.mount"
+    assert problems(files=[file(f"/etc/systemd/system/{unit}")], units=[unit]) == []
 
 
 def test_secrets_are_sent_to_a_server_and_hidden_from_its_viewers() -> None:
