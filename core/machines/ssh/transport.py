@@ -14,6 +14,7 @@ from typing import TypeAlias, TypeVar
 from core.machines.ssh import login_shell
 from core.machines.ssh.access import Access
 from core.machines.ssh.errors import CommandNotStarted
+from core.machines.ssh.ignored_packets import omit_ignored_packets
 from core.machines.ssh.library import asyncssh
 from core.machines.ssh.login_errors import PIN_FIX, LoginObserver, translate_login_error
 from core.machines.ssh.login_keys import LoginKey, login_keys
@@ -98,9 +99,11 @@ async def _dial(
             keepalive_count_max=KEEPALIVE_COUNT,
         )
         async with asyncio.timeout(connect_timeout + LOGIN_TIMEOUT), _answering_within(connect_timeout, observer):
-            return await connecting
+            link = await connecting
     except (*CONNECTION_ERRORS, ValueError, RuntimeError) as error:
         raise translate_login_error(access, error, pinned, observer) from error
+    omit_ignored_packets(link)
+    return link
 
 
 @contextlib.asynccontextmanager

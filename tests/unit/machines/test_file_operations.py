@@ -8,6 +8,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from asyncssh.constants import MSG_CHANNEL_DATA, MSG_IGNORE
+from asyncssh.packet import SSHPacketLogger
 
 from core.machines.ssh.connections import Connections
 from core.machines.ssh.file_operations import (
@@ -184,3 +186,13 @@ async def test_a_directory_gets_its_mode_even_where_it_exists(connections: Conne
 
 def _names(folder: Path) -> list[str]:
     return sorted(path.name for path in folder.iterdir())
+
+
+async def test_no_empty_packet_precedes_those_of_a_file(
+    connections: Connections, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    machine, sent = await connections.get("m1"), list[int]()
+    await machine.run("true")
+    monkeypatch.setattr(SSHPacketLogger, "log_sent_packet", lambda _, kind, *__: sent.append(kind))
+    await machine.put(File(f"{tmp_path}/large", bytes(1 << 20)))
+    assert MSG_CHANNEL_DATA in sent and MSG_IGNORE not in sent
