@@ -54,7 +54,9 @@ class UploadQueue:
         return f"; {size / 1e6:.0f} MB more wait for the line" if size else ""
 
     def _waiting(self) -> list[_Waiting]:
-        return sorted((upload for upload in self._uploads if not upload.turn.is_set()), key=lambda upload: upload.rank)
+        """Within a rank the largest go first: their checks on the machine then overlap with the others' uploads."""
+        waiting = (upload for upload in self._uploads if not upload.turn.is_set())
+        return sorted(waiting, key=lambda upload: (upload.rank, -upload.size))
 
     def _admit(self) -> None:
         waiting = self._waiting()

@@ -217,6 +217,18 @@ async def test_uploads_take_turns_by_rank_and_a_cancelled_one_frees_its_place() 
     assert order == [9, 8, 1, 2, 3]
 
 
+async def test_within_a_rank_the_largest_upload_goes_first() -> None:
+    line, order = UploadQueue(1), list[int]()
+
+    async def use(size: int) -> None:
+        async with line.turn(size):
+            order.append(size)
+            await asyncio.sleep(0)
+
+    await asyncio.gather(*map(use, (2, 1, 4, 3)))
+    assert order == [2, 4, 3, 1]
+
+
 def test_a_long_transfer_reports_its_amount_and_rate_every_ten_seconds(site: Site) -> None:
     now = 0
     meter = Meter("m1: uploading kubelet", 30_000_000, remark=lambda: "; more", clock=lambda: now)
