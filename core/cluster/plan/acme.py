@@ -41,8 +41,8 @@ def acme_steps(context: ClusterContext, hosts: Sequence[str]) -> list[Step]:
 
 def _agent_step(context: ClusterContext, node: Node, acme: Acme) -> Step:
     state = partial(agent_state, context.blueprint, node, acme)
-    # The node comes first on a slow line.
-    requires = frozenset({context.id(OBJECTS), context.id("control-plane", node), context.id("kubelet", node)})
+    # The node comes first on a slow line or a small machine.
+    requires = frozenset({context.id(OBJECTS), context.id("control-plane", node), context.id("network", node)})
     return context.state_step(AGENT, f"ACME agent on {node.name}", node, state, requires=requires, deadline=600)
 
 
