@@ -27,12 +27,16 @@ async def lab(home: Path) -> AsyncIterator[AdminLab]:
         await lab.close()
 
 
+async def no_passphrase() -> str:
+    raise AssertionError("a snapshot of the home needs none")
+
+
 async def test_a_restore_gives_a_new_machine_its_settings(lab: AdminLab) -> None:
     assert (await lab.backend.maintenance.maintain("lab", Lines(), Retention())).good
     [snapshot] = (lab.home / "snapshots" / "lab").iterdir()
     await lab.inject("machine-vanished", "kube-1")
 
-    point = await lab.backend.restores.restore_point(snapshot, lambda: "")
+    point = await lab.backend.restores.restore_point(snapshot, no_passphrase)
     assert (await lab.backend.restores.restore(point, lab.report)).good, lab.report.texts
     assert await (await lab.link("kube-1")).read("/etc/site") == b"x"
     assert await lab.plan() == []
