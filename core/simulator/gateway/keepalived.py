@@ -33,6 +33,7 @@ class Keepalived:
         self._context = context
         self._machine = context.machine
         self._servers: dict[int, asyncio.Server] = {}
+        self._failed: set[int] = set()
         self._task: asyncio.Task[None] | None = None
 
     async def start(self) -> None:
@@ -65,10 +66,17 @@ class Keepalived:
         for port in self._servers.keys() - ports:
             self._servers.pop(port).close()
         for port in ports - self._servers.keys():
+            await self._listen(address, port)
+
+    async def _listen(self, address: str, port: int) -> None:
+        try:
+            listening = asyncio.start_server(partial(self._accept, port), host_of(address), port)
+            self._servers[port] = await open_listener(listening)
+        except OSError as error:
             # Where machines share one address, HAProxy listens there already.
-            with suppress(OSError):
-                listening = asyncio.start_server(partial(self._accept, port), host_of(address), port)
-                self._servers[port] = await open_listener(listening)
+            if host_of(address) == address and port not in self._failed:
+                self._failed.add(port)
+                self._context.log(f"cannot listen on {address}:{port}: {error.strerror}")
 
     def _accept(self, port: int, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self._machine.spawn(self._serve(port, reader, writer), "keepalived")
