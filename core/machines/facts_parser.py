@@ -134,7 +134,7 @@ def _split_output(output: str) -> tuple[defaultdict[str, list[list[str]]], list[
             name, *fields = line.split("\t")
             rows[name].append(fields)
         elif line.startswith("\\"):
-            # The mark of a name with doubled backslashes (coreutils' manual, "cksum output modes").
+            # sha256sum marks a name whose backslashes it has doubled.
             rows["sum"].append([line[1:65], line[67:].replace("\\\\", "\\")])
         elif len(line) > 66 and line[64] == " ":
             rows["sum"].append([line[:64], line[66:]])
