@@ -19,14 +19,14 @@ from core.store.secrets import read_secret, read_secret_bytes
 from core.support.errors import Refusal
 
 
-def refuse_unreadable(environment: Environment) -> None:
-    """Read every referenced file and variable, which a run would need later.
+def refuse_unreadable(environment: Environment, skipped: tuple[type, ...] = ()) -> None:
+    """Read every referenced file and variable, which a run would need later, except in parts of `skipped` types.
 
     Raises:
         Refusal: with every file and variable that cannot be used.
     """
     problems: dict[str, None] = {}
-    for read in _readers(environment):
+    for read in _readers(environment, skipped):
         try:
             read()
         except Refusal as refusal:
@@ -35,24 +35,26 @@ def refuse_unreadable(environment: Environment) -> None:
         raise Refusal("; ".join(problems), where=environment.name)
 
 
-def _readers(part: object) -> Iterator[Callable[[], object]]:
+def _readers(part: object, skipped: tuple[type, ...]) -> Iterator[Callable[[], object]]:
     """A reader for each secret and each certificate that a part of a document refers to."""
+    if isinstance(part, skipped):
+        return
     if isinstance(part, FileSecret):
         yield lambda: read_secret_bytes(part)
     elif isinstance(part, SecretReference):
         yield lambda: read_secret(part)
     elif isinstance(part, BaseModel):
         if isinstance(part, BaseComponent):
-            yield from _readers([SecretValue.model_validate(fields) for _, fields in part.references()])
+            yield from _readers([SecretValue.model_validate(fields) for _, fields in part.references()], skipped)
         if isinstance(part, Registry) and (file := part.ca):
             yield lambda: read_authorities(file)
         if isinstance(part, Oidc | Acme) and (authority := part.ca):
             yield lambda: read_authorities(authority, "the issuer")
         for name in own_fields(part):
-            yield from _readers(getattr(part, name))
+            yield from _readers(getattr(part, name), skipped)
     elif isinstance(part, dict):
         for value in part.values():
-            yield from _readers(value)
+            yield from _readers(value, skipped)
     elif isinstance(part, list | tuple):
         for value in part:
-            yield from _readers(value)
+            yield from _readers(value, skipped)

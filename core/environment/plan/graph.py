@@ -57,8 +57,8 @@ from core.environment.steps.clusters import observed_members, steps_of_cluster
 from core.environment.steps.custom_network import with_custom_network
 from core.environment.steps.docker_images import after_docker_images
 from core.environment.steps.releases import with_release_order
-from core.model.environment import Environment
 from core.model.schema.declaration import declared_machines
+from core.model.schema.machine_settings import MachineFile
 from core.providers.base import Obstacle
 from core.providers.settings_step import SETTINGS, with_settings_first
 from core.support.errors import Refusal
@@ -175,9 +175,7 @@ async def refuse_early(context: EnvironmentContext) -> None:
 async def _check_document(context: EnvironmentContext) -> None:
     """The checks that need no machine."""
     refuse_changes(context.store, context.environment)
-    needed = _needed_part(context)
-    refuse_host_paths(needed)
-    refuse_unreadable(needed)
+    _refuse_unusable_paths(context)
     refuse_unfinished_volumes(context)
     await refuse_unusable_keys(context.environment)
     await require_charts(context)
@@ -185,12 +183,15 @@ async def _check_document(context: EnvironmentContext) -> None:
         await context.existing.require_namespace()
 
 
-def _needed_part(context: EnvironmentContext) -> Environment:
-    """New certificates and keys concern only clusters, so no application's secret or host path can hold them up."""
+def _refuse_unusable_paths(context: EnvironmentContext) -> None:
+    """New certificates and keys change no application and no declared file, so neither can hold them up."""
     environment = context.environment
     if context.as_installed is None or context.as_installed.rebuild:
-        return environment
-    return environment.model_copy(update={"components": tuple(environment.clusters())})
+        refuse_host_paths(environment)
+        refuse_unreadable(environment)
+    else:
+        clusters = environment.model_copy(update={"components": tuple(environment.clusters())})
+        refuse_unreadable(clusters, skipped=(MachineFile,))
 
 
 async def _refuse_blocked_drains(context: EnvironmentContext) -> None:

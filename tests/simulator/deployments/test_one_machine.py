@@ -42,13 +42,14 @@ async def test_a_restore_gives_a_new_machine_its_settings(lab: AdminLab) -> None
     assert await lab.plan() == []
 
 
-async def test_certificates_and_keys_need_no_secret_of_an_application(
+async def test_certificates_and_keys_need_no_secret_of_an_application_or_a_file(
     lab: AdminLab, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     web = pod("web", application("site", env={"WORD": {"kind": "secret", "env": "SHOP_WORD"}}))
+    cluster = ALONE | {"control_plane": {"files": [{"path": "/etc/word", "secret": {"env": "SHOP_WORD"}}]}}
     with monkeypatch.context() as patched:
         patched.setenv("SHOP_WORD", "hunter2")
-        assert (await lab.deploy(document(ALONE, web))).good, lab.report.texts
+        assert (await lab.deploy(document(cluster, web))).good, lab.report.texts
     with pytest.raises(Refusal, match="SHOP_WORD"):
         await lab.deploy()
 
