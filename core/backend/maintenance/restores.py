@@ -57,6 +57,7 @@ from core.store.documents import parse_stored
 from core.store.export_file import ExportFile, read_header
 from core.store.keys import keys_directory
 from core.store.protection import is_protected, save_protection
+from core.support.errors import Refusal
 
 
 class Restores:
@@ -236,7 +237,12 @@ class Restores:
 
     def _document(self, environment: str) -> str:
         """The deployed document; an environment that has none has nothing to lose by its draft."""
-        return self._records.record(environment).document or self._records.document_to_deploy(environment)[1]
+        if deployed := self._records.record(environment).document:
+            return deployed
+        if draft := self._records.draft_to_deploy(environment):
+            return draft.document
+        fix = "deploy its document first, then restore again"
+        raise Refusal("nothing is deployed that the backup could be restored into", where=environment, fix=fix)
 
     def _clusters(self, environment: str) -> list[str]:
         return [cluster.name for cluster in parse_stored(self._document(environment), environment).clusters()]
