@@ -112,6 +112,11 @@ def unnoticed(site: Site, ledger: Ledger, title: str) -> Iterator[None]:
     assert site.events_since(began, "incident") == []
 
 
+def healths_since(site: Site, since: float) -> list[str]:
+    """Of the incidents: a machine's silence may be announced before Kubernetes gives up on its pods."""
+    return [incident["health"] for incident in site.events_since(since, "incident")]
+
+
 def other_worker(site: Site) -> str:
     """The one without the database."""
     (name,) = site.workers().keys() - site.nodes_of("sql")
@@ -164,7 +169,7 @@ def test_a_worker_dies_with_all_replicas_and_is_replaced(site: Site, ledger: Led
         print(f"FIGURE after {task['time'] - died:.0f} s: {task['text']}")
         assert task["task"]["state"] == "succeeded" and "was replaced" in task["text"]
     print("FIGURE", site.told("recovery", died)["text"])
-    assert len(site.events_since(died, "incident")) == 1
+    assert healths_since(site, died) in (["down"], ["degraded"], ["degraded", "down"])
     assert site.nodes_of("web") == sorted(site.workers())
     assert site.user.plan(NAME) == []
 
@@ -204,7 +209,7 @@ def test_a_dead_worker_with_data_is_left_to_a_person(site: Site) -> None:
     print(f"FIGURE after {task['time'] - died:.0f} s: {task['text']}")
     assert task["task"]["state"] == "failed"
     assert f"gondolier action {NAME}/alpha/{name} replace-node" in task["text"] and "sql-postgresql" in task["text"]
-    assert site.told("incident", died)["health"] == "down"
+    assert healths_since(site, died) in (["down"], ["degraded", "down"])
     assert list((site.host.home / "nspawn" / NAME / name).glob("**/pgdata/PG_VERSION"))
     site.user.run("status", NAME, "--check", code=8)
 
