@@ -191,8 +191,8 @@ async def test_a_held_package_is_named_and_stays(site: Site) -> None:
 @pytest.mark.long
 async def test_a_budget_keeps_the_pods_of_a_node_that_cannot_be_drained(site: Site) -> None:
     async with await site.api() as api:
-        assert "kube-3 draining" in await site.acted("alpha/kube-3", "reboot")
         await cordon(api, "kube-3")
+        assert "kube-3 draining" in await site.acted("alpha/kube-3", "reboot")
         with pytest.raises(Refusal, match=r"no other node takes the pods of kube-2.*default/web"):
             await site.act("alpha/kube-2", "reboot")
         await uncordon(api, "kube-3")
