@@ -26,6 +26,7 @@ from core.remote.login.stored import ServerLogin, write_login
 from core.server.state.state import State
 from core.server.state.tokens import Rights
 from core.simulator.client import Client
+from core.store.keys import write_private
 from tests.simulator.forking import PATIENCE
 from tests.simulator.home import Home
 from tests.simulator.lab import deployed
@@ -117,6 +118,9 @@ class Server:
         self._administrator = ""
 
     def start(self) -> None:
+        # Otherwise the nightly tasks would join a test that happens to run at 03:00.
+        if not (last_night := self.home.path / "server/last-night").exists():
+            write_private(last_night, b"9999")
         command = [sys.executable, "-m", "core", "server", "run", "--listen", self.url.removeprefix("https://")]
         before = len(self.log.read_text()) if self.log.exists() else 0
         with self.log.open("ab") as log:
