@@ -169,7 +169,7 @@ def test_a_worker_dies_with_all_replicas_and_is_replaced(site: Site, ledger: Led
         print(f"FIGURE after {task['time'] - died:.0f} s: {task['text']}")
         assert task["task"]["state"] == "succeeded" and "was replaced" in task["text"]
     print("FIGURE", site.told("recovery", died)["text"])
-    assert healths_since(site, died) in (["down"], ["degraded"], ["degraded", "down"])
+    assert len(site.events_since(died, "incident")) == 1
     assert site.nodes_of("web") == sorted(site.workers())
     assert site.user.plan(NAME) == []
 
