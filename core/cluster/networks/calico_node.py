@@ -162,6 +162,9 @@ def _calico_plugins(blueprint: Blueprint, node: Node) -> list[dict[str, Any]]:
             "etcd_key_file": f"{FOLDER}/etcd-client.key",
             "nodename": node.name,
             "log_level": "warning",
+            # Else a pod that starts before Felix has written the MTU keeps 1500, which no tunnel carries
+            # (`MTUFromFile` in Calico's cni-plugin/internal/pkg/utils/utils.go).
+            "require_mtu_file": True,
             "ipam": {"type": "calico-ipam"},
             "policy": {"type": "k8s"},
             "kubernetes": {"kubeconfig": f"{FOLDER}/cni.kubeconfig"},
