@@ -119,5 +119,6 @@ def refuse_removal(records: Records, environment: str, action: str) -> None:
     for place in ("", *(component.name for component in status.components)):
         records.refuse_guarded(action, environment, place)
     if status.protected:
-        fix = f"to {action} it, first deploy its document with `protected: false`"
+        # Not `up`, which stops where no plan can be made.
+        fix = f"to {action} it, apply its document with `protected: false`, and run `gondolier deploy {environment}`"
         raise Refusal("it is protected", where=environment, fix=fix)

@@ -18,6 +18,8 @@ from core.engine.step import Report
 from core.machines.ssh.connection import Connection
 from core.support.errors import Refusal, Trouble
 
+_RESTORE = "`gondolier restore FILE` starts it from a backup or snapshot"
+
 _SCRIPT = TEMPLATES.joinpath("rescue.sh").read_text(encoding="utf-8")
 
 
@@ -31,13 +33,24 @@ async def refuse_lost_quorum(context: ClusterContext, assumed_gone: Collection[s
     empty = await _empty_voters(context)
     lost = _without_quorum(context, empty)
     if gone := [name for name in lost if name not in {*context.machines, *assumed_gone}]:
-        cause = f"the machines of {', '.join(gone)} do not exist any more"
+        cause = f"no machine is left for {', '.join(gone)}"
     elif not _leave_quorum(context, empty):
-        cause = f"the machines of {', '.join(empty)} are new and have none of its data"
+        cause = f"none of its data is on the new {', '.join(empty)}"
     else:
         return
-    fix = f"`gondolier recover {context.environment}/{context.name}`, or `gondolier restore FILE` with a backup"
+    fix = await recovery_advice(context)
+    if silent := [name for name in lost if name in context.machines and name not in empty]:
+        fix = f"start {', '.join(silent)} first if you can; otherwise {fix}"
     raise Refusal(f"etcd has lost its quorum: {cause}", where=context.name, fix=fix)
+
+
+async def recovery_advice(context: ClusterContext) -> str:
+    """The commands that bring etcd back without its lost voters; `recover` needs a machine with its data."""
+    states = await asyncio.gather(*(_member_state(context, node) for node in _survivors(context)))
+    if set(states) <= {"empty"}:
+        return _RESTORE
+    recover = f"`gondolier recover {context.environment}/{context.name}` continues with the remaining members"
+    return f"{recover}, or {_RESTORE}"
 
 
 def _voters(context: ClusterContext) -> list[Node]:
@@ -80,12 +93,11 @@ async def _member_state(context: ClusterContext, node: Node) -> Literal["empty",
     return "started" if state in ("active", "activating") else "stopped"
 
 
-def describe_lost_quorum(context: ClusterContext, lost: Sequence[str]) -> str:
+async def describe_lost_quorum(context: ClusterContext, lost: Sequence[str]) -> str:
     """The message for a quorum lost with these voters, and how to recover."""
     return (
         f"etcd has lost its quorum, and does not answer on {', '.join(lost)}: start these machines; "
-        f"if they are gone for good, `gondolier recover {context.environment}/{context.name}` "
-        f"continues with the remaining members"
+        f"if they are gone for good, {await recovery_advice(context)}"
     )
 
 
@@ -106,8 +118,7 @@ def _survivors(context: ClusterContext) -> list[Node]:
 
 
 def _no_data_refusal(context: ClusterContext) -> Refusal:
-    fix = "`gondolier restore FILE` starts it from a backup"
-    return Refusal("no machine that answers has etcd's data", where=context.name, fix=fix)
+    return Refusal("no machine that answers has etcd's data", where=context.name, fix=_RESTORE)
 
 
 async def recovery_snapshot(context: ClusterContext, report: Report) -> tuple[Path, str]:

@@ -196,7 +196,8 @@ async def _check_etcd(context: ClusterContext, *, patient: bool = False) -> Chec
             members, alarms = await context.ask_voter(_members_and_alarms)
     except (Trouble, TimeoutError) as error:
         if lost := await lost_voters(context):
-            return ConditionStatus("EtcdHealthy", "False", "QuorumLost", describe_lost_quorum(context, lost)), None
+            message = await describe_lost_quorum(context, lost)
+            return ConditionStatus("EtcdHealthy", "False", "QuorumLost", message), None
         if isinstance(error, Trouble):
             raise
         # The voters are only slow; they get the rest of the check's time.

@@ -9,7 +9,7 @@ from functools import partial
 
 from core.cluster.context import ETCD_STARTED, ClusterContext
 from core.cluster.daemons.etcd import list_members
-from core.cluster.etcd.quorum_recovery import refuse_lost_quorum
+from core.cluster.etcd.quorum_recovery import recovery_advice, refuse_lost_quorum
 from core.cluster.etcd.restore_request import pending_restore
 from core.cluster.nodes.bundled_images import with_bundled_images
 from core.cluster.plan.acme import acme_steps
@@ -100,7 +100,7 @@ async def observed_members(cluster: ClusterContext, assumed_gone: Collection[str
         if not was_up:
             return None
         await refuse_lost_quorum(cluster, assumed_gone)
-        _refuse_removals(cluster, str(trouble) or "no answer")
+        await _refuse_removals(cluster, str(trouble) or "no answer")
         return ()
     if not (was_up or all_voters_started(members)):
         return None
@@ -139,12 +139,12 @@ async def _refuse_quorum_loss(cluster: ClusterContext, members: Sequence[Member]
     )
 
 
-def _refuse_removals(cluster: ClusterContext, trouble: str) -> None:
+async def _refuse_removals(cluster: ClusterContext, trouble: str) -> None:
     """A machine must not leave while it is unknown whether etcd needs it."""
     if leaving := ", ".join(node.name for node in cluster.blueprint.layout.leaving):
         raise Refusal(
             f"{leaving} cannot leave while etcd does not answer: {trouble}",
             where=cluster.name,
             fix="start etcd again on enough voters for a quorum, then deploy again; if they are gone for good, "
-            f"`gondolier recover {cluster.environment}/{cluster.name}`",
+            f"{await recovery_advice(cluster)}",
         )

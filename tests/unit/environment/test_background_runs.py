@@ -31,7 +31,9 @@ async def test_a_refusal_keeps_its_place_and_its_fix(backend: Backend) -> None:
     with pytest.raises(Refusal) as refused:
         await backend.runs.destroy("lab")
     assert (refused.type, refused.value.what, refused.value.where) == (Refusal, "it is protected", "lab")
-    assert refused.value.fix == "to destroy it, first deploy its document with `protected: false`"
+    assert (
+        refused.value.fix == "to destroy it, apply its document with `protected: false`, and run `gondolier deploy lab`"
+    )
     assert (backend.store.home / "logs" / "run-lab.log").read_text() == f"refused: {refused.value}\n"
 
 
