@@ -24,10 +24,18 @@ Entry = dict[str, object]
 
 @contextmanager
 def machines(
-    owner: str, home: Path, subnet: str, names: Sequence[str], memory: str | None = None, *, bridge: str | None = None
+    owner: str,
+    home: Path,
+    subnet: str,
+    names: Sequence[str],
+    memory: str | None = None,
+    *,
+    bridge: str | None = None,
+    image: Path | None = None,
 ) -> Iterator[dict[str, Entry]]:
     """Machines that are entered as root with a key of `home`; they go at the end."""
-    cloud = NspawnCloud(owner, home, subnet, memory=memory, bridge=bridge, cache=store.cache() / "product")
+    root, cache = str(image) if image else None, store.cache() / "product"
+    cloud = NspawnCloud(owner, home, subnet, image=root, memory=memory, bridge=bridge, cache=cache)
     keys = home / "keys"
 
     async def make() -> dict[str, Entry]:

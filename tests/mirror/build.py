@@ -70,7 +70,7 @@ def compiler_flags(component: Component) -> list[str]:
     return ["-p", "2", "-trimpath", f"-gcflags=all=-dwarf=false{own}", "-gcflags=std=-dwarf=false"]
 
 
-def go_build(component: Component, version: str, out: Path) -> None:
+def go_build(component: Component, version: str, out: Path, **variables: str) -> None:
     """Compile a component's programs into a folder, or fail with the end of the compiler's output."""
     flags = [*compiler_flags(component), "-buildvcs=false", "-tags", component.tags]
     linker = f"-s -w {fill(component.ldflags, version)}"
@@ -78,7 +78,7 @@ def go_build(component: Component, version: str, out: Path) -> None:
     # Fewer garbage collections in the compiler, for more memory.
     env = {"GOGC": "400", **os.environ, "CGO_ENABLED": "1" if component.cgo else "0", "GOWORK": "off"}
     folder = module_folder(component)
-    done = subprocess.run(command, check=False, cwd=folder, env=env, stderr=subprocess.PIPE, text=True)
+    done = subprocess.run(command, check=False, cwd=folder, env=env | variables, stderr=subprocess.PIPE, text=True)
     if done.returncode:
         needs = f"\n(it needs: {', '.join(component.needs)})" if component.needs else ""
         raise BuildError("\n".join(done.stderr.splitlines()[-TAIL_LINES:]) + needs)
@@ -111,8 +111,14 @@ def publish(artifact: Artifact, version: str, programs: Path) -> None:
             write_archive(temporary, fill(artifact.folder, version), members)
     if artifact.sums:
         digest = store.digest_of(target)
-        with store.new_file(target.parent / fill(artifact.sums, version)) as temporary:
-            temporary.write_text(digest if artifact.digest_only else f"{digest}  {target.name}\n")
+        with store.new_file(sums := target.parent / fill(artifact.sums, version)) as temporary:
+            temporary.write_text(digest if artifact.digest_only else with_checksum(sums, target.name, digest))
+
+
+def with_checksum(sums: Path, name: str, digest: str) -> str:
+    """Return a checksum file's text with this line; architectures may share the file."""
+    lines = sums.read_text().splitlines(keepends=True) if sums.exists() else []
+    return "".join([*(line for line in lines if name not in line.split()), f"{digest}  {name}\n"])
 
 
 def is_published(artifact: Artifact, version: str) -> bool:

@@ -20,16 +20,24 @@ from tests.mirror.oci import MEDIA, Json
 def publish() -> None:
     """Pack the mirror's bare programs, unless that was done since they were built."""
     releases = store.mirror() / "github.com/flannel-io"
-    for program in releases.glob("flannel/releases/download/*/flanneld-amd64"):
-        index = store.mirror() / "ghcr.io/v2/flannel-io/flannel/manifests" / program.parent.name
-        if _is_older(index, program):
-            files = {"etc/os-release": b"ID=none\n", "opt/bin/flanneld": program.read_bytes(), "opt/bin/other": b"\n"}
-            write_image(index, {"amd64": [{name: content} for name, content in files.items()]})
-    for program in releases.glob("cni-plugin/releases/download/*/flannel-amd64"):
-        archive = program.with_name(f"cni-plugin-flannel-linux-amd64-{program.parent.name}.tgz")
+    for release in releases.glob("flannel/releases/download/*"):
+        index = store.mirror() / "ghcr.io/v2/flannel-io/flannel/manifests" / release.name
+        programs = {_architecture(program): program for program in sorted(release.glob("flanneld-*64"))}
+        if any(_is_older(index, program) for program in programs.values()):
+            write_image(index, {arch: _layers(program) for arch, program in programs.items()})
+    for program in releases.glob("cni-plugin/releases/download/*/flannel-*64"):
+        archive = program.with_name(f"cni-plugin-flannel-linux-{_architecture(program)}-{program.parent.name}.tgz")
         if _is_older(sums := Path(f"{archive}.sha256"), program):
             build.write_archive(archive, "", [program])
             _write(sums, f"{store.digest_of(archive)}  {archive.name}\n".encode())
+
+
+def _architecture(program: Path) -> str:
+    return program.name.rpartition("-")[2]
+
+
+def _layers(program: Path) -> list[dict[str, bytes]]:
+    return [{"etc/os-release": b"ID=none\n"}, {"opt/bin/flanneld": program.read_bytes()}, {"opt/bin/other": b"\n"}]
 
 
 def write_image(index: Path, layers: Mapping[str, Sequence[Mapping[str, bytes]]]) -> None:

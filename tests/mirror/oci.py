@@ -6,6 +6,7 @@ import gzip
 import json
 import shutil
 import tarfile
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
@@ -49,21 +50,35 @@ def _adopt_json(layout: Path, content: Json, kind: str) -> Json:
     return _adopt(layout, file, kind)
 
 
-def write_layout(rootfs: Path, layout: Path, tag: str, settings: Json) -> None:
+def write_layout(rootfs: Path, layout: Path, tag: str, settings: Json, architecture: str = "amd64") -> None:
     """Turn a root file system and the image's settings (command, environment) into a layout."""
     (layout / "blobs/sha256").mkdir(parents=True)
     tar, packed = layout / "layer.tar", layout / "layer.tar.gz"
     _write_layer(rootfs, tar, packed)
     contents = {"type": "layers", "diff_ids": [f"sha256:{store.digest_of(tar)}"]}
     tar.unlink()
-    config = {"architecture": "amd64", "os": "linux", "config": settings, "rootfs": contents}
+    config = {"architecture": architecture, "os": "linux", "config": settings, "rootfs": contents}
     manifest = {
         "schemaVersion": 2,
         "mediaType": f"{MEDIA}.manifest.v1+json",
         "config": _adopt_json(layout, config, "config.v1+json"),
         "layers": [_adopt(layout, packed, "layer.v1.tar+gzip")],
     }
-    entry = _adopt_json(layout, manifest, "manifest.v1+json")
+    _write_index(layout, _adopt_json(layout, manifest, "manifest.v1+json"), tag)
+
+
+def combine(layouts: Mapping[str, Path], target: Path, tag: str) -> None:
+    """Turn a layout for each architecture into one for all of them."""
+    manifests = []
+    for architecture, layout in layouts.items():
+        shutil.copytree(layout / "blobs", target / "blobs", dirs_exist_ok=True)
+        (entry,) = json.loads((layout / "index.json").read_text())["manifests"]
+        manifests.append(entry | {"platform": {"os": "linux", "architecture": architecture}})
+    index = {"schemaVersion": 2, "mediaType": f"{MEDIA}.index.v1+json", "manifests": manifests}
+    _write_index(target, _adopt_json(target, index, "index.v1+json"), tag)
+
+
+def _write_index(layout: Path, entry: Json, tag: str) -> None:
     entry["annotations"] = {"org.opencontainers.image.ref.name": tag}
     (layout / "index.json").write_text(json.dumps({"schemaVersion": 2, "manifests": [entry]}))
     (layout / "oci-layout").write_text(json.dumps({"imageLayoutVersion": "1.0.0"}))

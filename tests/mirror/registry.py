@@ -73,13 +73,13 @@ def wait_until_up(process: subprocess.Popen[bytes], address: str, netns: str | N
     raise RegistryError(f"no server came up at {address}:\n{log.read_text()[-2000:]}")
 
 
-def push(name: str, address: str, netns: str | None, tag: str = "") -> None:
+def push(name: str, address: str, netns: str | None, tag: str = "", layout: Path | None = None) -> None:
     """Copy an image into the registry; blobs that are there already are not sent again."""
     image = images.IMAGES[name]
     path = image.repository.split("/", 1)[1]
-    source = f"oci:{store.image_layout(name)}:{image.tag}"
+    source = f"oci:{layout or store.image_layout(name)}:{image.tag}"
     target = f"docker://{address}/{path}:{tag or image.tag}"
-    copy = ["skopeo", "--insecure-policy", "copy", "--quiet", "--dest-tls-verify=false", source, target]
+    copy = ["skopeo", "--insecure-policy", "copy", "--quiet", "--all", "--dest-tls-verify=false", source, target]
     done = subprocess.run([*inside(netns), *copy], check=False, capture_output=True, text=True)
     if done.returncode:
         raise RegistryError(f"cannot push {image.reference}: {done.stderr.strip()}")

@@ -1,0 +1,59 @@
+"""Whole Debian systems for machines of the tests, installed once by mmdebstrap from this computer's sources."""
+
+from __future__ import annotations
+
+import asyncio
+import subprocess
+from dataclasses import dataclass
+from pathlib import Path
+
+from core.providers.nspawn import apt_archive
+from tests.mirror import store
+
+PRIVATE_MOUNTS = ("unshare", "--mount", "--propagation", "private")
+"""The words before a command whose mounts disappear with its processes, however these end."""
+
+BOOTABLE = ("systemd", "systemd-sysv", "dbus", "openssh-server", "iproute2", "procps")
+
+_UNUSED = ("doc", "man", "info", "locale")
+
+
+@dataclass(frozen=True)
+class System:
+    """A root file system; `script` finishes it from the outside, with its path as `$1`."""
+
+    name: str
+    release: str
+    packages: tuple[str, ...]
+    script: str = "true"
+    architecture: str = "amd64"
+
+    @property
+    def root(self) -> Path:
+        """Its folder, whether it is installed or not."""
+        return store.cache() / "systems" / f"{self.name}-{store.short_key(repr(self).encode())}"
+
+    def ensure(self) -> Path:
+        """Install it unless it is there."""
+        if not self.root.is_dir():
+            with store.new_folder(self.root) as fresh:
+                fresh.chmod(0o755)
+                command = ["mmdebstrap", *self._options(), self.release, str(fresh), *sources(self.release)]
+                subprocess.run([*PRIVATE_MOUNTS, *command], stdin=subprocess.DEVNULL, check=True)
+        return self.root
+
+    def _options(self) -> list[str]:
+        return [
+            "--variant=apt",
+            f"--architectures={self.architecture}",
+            f"--include={','.join(self.packages)}",
+            "--dpkgopt=force-unsafe-io",
+            *(f"--dpkgopt=path-exclude=/usr/share/{folder}/*/*" for folder in _UNUSED),
+            f"--customize-hook=set -e; {self.script}",
+        ]
+
+
+def sources(release: str) -> list[str]:
+    """This computer's package sources, for another release."""
+    archive = asyncio.run(apt_archive.read())
+    return [source.line().replace(f" {archive.suite}", f" {release}") for source in archive.sources]
