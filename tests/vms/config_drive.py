@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import base64
 import json
+import shlex
 import subprocess
 import uuid
 from dataclasses import replace
@@ -36,6 +37,10 @@ _NETWORK = {
     "services": [],
 }
 
+_BUSY_APT = shlex.join(
+    ["systemd-run", "--no-block", "python3", "-c", Path(__file__).with_name("hold_apt.py").read_text()]
+)
+
 
 def write_drive(target: Path, keys: Path, *, busy_apt: bool) -> None:
     """Write the drive for a machine with the login key and the host key in `keys`."""
@@ -45,7 +50,7 @@ def write_drive(target: Path, keys: Path, *, busy_apt: bool) -> None:
     documents = {
         "meta_data.json": {"uuid": str(uuid.uuid4()), "name": name, "hostname": name, "meta": request["metadata"]},
         "network_data.json": _NETWORK,
-        "vendor_data.json": {"cloud-init": _habits(busy_apt=busy_apt)},
+        "vendor_data.json": {"cloud-init": vendor_data(PACKAGES, _BUSY_APT if busy_apt else "true")},
     }
     for version in ("2018-08-27", "latest"):
         (folder := target.with_suffix("") / "openstack" / version).mkdir(parents=True)
@@ -68,12 +73,9 @@ async def _request(keys: Path) -> dict[str, Any]:
     )
 
 
-def _habits(*, busy_apt: bool) -> str:
-    """The cloud's vendor data: its own package source, a group with the login's name as on Ubuntu, and a busy apt."""
-    sources = f"rm /etc/apt/sources.list.d/*; echo 'deb [trusted=yes] {PACKAGES} ./' >/etc/apt/sources.list"
-    commands = [["cloud-init-per", "instance", "sources", "sh", "-c", sources]]
-    if busy_apt:
-        holder = ["python3", "-c", Path(__file__).with_name("hold_apt.py").read_text()]
-        commands.append(["cloud-init-per", "instance", "busy-apt", "systemd-run", "--no-block", *holder])
+def vendor_data(packages: str, script: str) -> str:
+    """A cloud's own package source, a group with the login's name as on Ubuntu, and a script for the first boot."""
+    sources = f"rm /etc/apt/sources.list.d/*; echo 'deb [trusted=yes] {packages} ./' >/etc/apt/sources.list"
+    commands = [["cloud-init-per", "instance", "vendor", "sh", "-c", f"{sources}; {script}"]]
     document = {"groups": [USER], "apt": {"preserve_sources_list": True}, "bootcmd": commands}
     return "#cloud-config\n" + yaml.safe_dump(document)

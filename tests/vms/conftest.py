@@ -9,15 +9,14 @@ from pathlib import Path
 import pytest
 
 from tests.kubernetes.lab import obstacle
-from tests.vms import image
-from tests.vms.machine import PATIENCE, VirtualMachine
+from tests.vms.image import PATIENCE
+from tests.vms.machine import VirtualMachine
 
 _PROGRAMS = ("qemu-system-x86_64", "qemu-img", "genisoimage", "dnsmasq")
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    is_set_up = all(map(shutil.which, _PROGRAMS)) and image.disk().exists()
-    reason = obstacle() or ("" if is_set_up else "virtual machines need: sh tests/vms/setup")
+    reason = obstacle() or ("" if all(map(shutil.which, _PROGRAMS)) else "virtual machines need: sh tests/vms/setup")
     for item in items:
         if Path(__file__).parent in item.path.parents:
             item.add_marker(pytest.mark.timeout(3 * PATIENCE))

@@ -10,22 +10,28 @@ from typing import Any
 
 from tests.kubernetes.inventory_machines import Entry
 from tests.kubernetes.lab import Lab, public_url
-from tests.vms.machine import PATIENCE
+from tests.vms.image import PATIENCE
 
 ENVIRONMENT = "site"
 
 
 def deploy(lab: Lab, machines: Sequence[Entry], components: Sequence[dict[str, Any]]) -> None:
-    """Deploy in one run, with the product's own deadlines; its output is kept in the home, too."""
+    """Deploy in one run, with the product's own deadlines."""
     provider = {"kind": "inventory", "machines": machines}
-    file, log = lab.home / "site.yaml", lab.home / "deploy.log"
+    file = lab.home / "site.yaml"
     file.write_text(json.dumps({"environment": ENVIRONMENT, "provider": provider, "components": components}))
     lab.run("apply", str(file))
-    process = lab.start("deploy", ENVIRONMENT)
+    logged(lab, "deploy", ENVIRONMENT)
+
+
+def logged(lab: Lab, command: str, *arguments: str) -> str:
+    """The output of a command that must succeed, however long it takes; the home has it as COMMAND.log meanwhile."""
+    process, log = lab.start(command, *arguments), lab.home / f"{command}.log"
     try:
         with log.open("w", buffering=1) as output:
             output.writelines(process.stdout or ())
         assert process.wait() == 0, log.read_text()
+        return log.read_text()
     finally:
         process.kill()
         process.communicate()

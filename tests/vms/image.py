@@ -8,7 +8,6 @@ from __future__ import annotations
 import asyncio
 import json
 import os
-import re
 import shutil
 import subprocess
 import sys
@@ -20,17 +19,21 @@ from core.providers.nspawn import apt_archive
 from tests.kubernetes.closed_network import closed_network
 from tests.kubernetes.lab import Lab, publishers_address
 from tests.mirror import publishers, store
+from tests.mirror.systems import PRIVATE_MOUNTS, sources
 
 BUILDER, RELEASE = "diskimage-builder==3.43.0", "trixie"
 
-_WITHOUT_BOOT_LOADER = (" debian vm ", " -t raw --image-size 12 debian ")
-"""The one change to `build.sh`: the element `vm` adds partitions and GRUB, and partitions need the device mapper,
-which not every kernel has. Without it, the disk is one file system."""
+PATIENCE = 1800
+"""Seconds after which a test gives up waiting; on a busy computer, a boot takes many minutes."""
 
-_BOOT_FILES = ("vmlinuz", "initrd.img")
+KERNEL_OPTIONS = (
+    "nowatchdog mitigations=off init_on_alloc=0 "
+    f"systemd.default_timeout_start_sec={PATIENCE} systemd.default_device_timeout_sec={PATIENCE}"
+)
+"""Under emulation, systemd's own timeouts would strike (systemd(1), "Kernel command line")."""
 
-_ONLY_CONFIG_DRIVE = "datasource_list: [ConfigDrive, None]\n"
-"""So that cloud-init never asks a metadata address."""
+_ROOT_OFFSET = 2**20
+"""Where diskimage-builder's only partition begins."""
 
 
 def folder() -> Path:
@@ -42,9 +45,9 @@ def disk() -> Path:
     return folder() / "image/disk.raw"
 
 
-def boot_files() -> tuple[Path, ...]:
-    """Copies of the disk's kernel and initial RAM disk."""
-    return tuple(disk().with_name(name) for name in _BOOT_FILES)
+def as_built() -> Path:
+    """The same disk as `build.sh` leaves it, for Glance."""
+    return folder() / "image/gondolier-debian-13.qcow2"
 
 
 def repository() -> Path:
@@ -57,10 +60,9 @@ def main() -> None:
     stamp, described = folder() / "image/key", folder() / "described"
     key = _describe(described)
     if not stamp.exists() or stamp.read_text() != key:
-        archive = asyncio.run(apt_archive.read())
         with store.new_folder(stamp.parent) as fresh:
-            _build(described, archive, fresh / disk().name)
-            _download_packages(fresh / disk().name, archive, fresh / repository().name)
+            _build(described, fresh / disk().name)
+            _download_packages(fresh / disk().name, fresh / repository().name)
             (fresh / stamp.name).write_text(key)
     shutil.rmtree(described)
     print(disk())
@@ -75,7 +77,7 @@ def _describe(target: Path) -> str:
             lab.run("image", str(target), "--version", store.kubernetes(), "--system", "debian-13")
     elements = sorted(file for file in (target / "elements").rglob("*") if file.is_file())
     files = (target / "manifest.json", target / "build.sh", *elements)
-    ours = json.dumps([BUILDER, _WITHOUT_BOOT_LOADER, _ONLY_CONFIG_DRIVE, engine.PACKAGES, engine.AGENT_PACKAGES])
+    ours = json.dumps([BUILDER, KERNEL_OPTIONS, engine.PACKAGES, engine.AGENT_PACKAGES])
     return store.short_key(ours.encode(), *(file.read_bytes() for file in files))
 
 
@@ -88,48 +90,32 @@ def _builder() -> Path:
     return programs
 
 
-def _build(described: Path, archive: apt_archive.Archive, target: Path) -> None:
+def _build(described: Path, target: Path) -> None:
     variables = {
         "PATH": f"{_builder()}:{os.environ['PATH']}",
         "DIB_IMAGE_CACHE": str(folder() / "downloads"),
-        "DIB_DISTRIBUTION_MIRROR": archive.mirror,
-        "DIB_APT_SOURCES_CONF": "\n".join(f"source{n}:{line}" for n, line in enumerate(_sources(archive))),
+        "DIB_DISTRIBUTION_MIRROR": asyncio.run(apt_archive.read()).mirror,
+        "DIB_APT_SOURCES_CONF": "\n".join(f"source{n}:{line}" for n, line in enumerate(sources(RELEASE))),
+        "DIB_BOOTLOADER_DEFAULT_CMDLINE": f"nofb nomodeset gfxpayload=text {KERNEL_OPTIONS}",
     }
-    # In a separate mount namespace, the mounts disappear with the processes, however these end.
-    private = ("unshare", "--mount", "--propagation", "private")
-    script = (described / "build.sh").read_text().replace(*_WITHOUT_BOOT_LOADER)
-    subprocess.run([*private, "sh", "-c", script], env=os.environ | variables, check=True)
-    (described / "gondolier-debian-13.raw").rename(target)
-    for name in _BOOT_FILES:
-        (file,) = re.findall(rf"{name}-[^/]+", _debugfs(target, "ls -p /boot"))
-        _debugfs(target, f"dump /boot/{file} {target.with_name(name)}")
-    _write_into(target, "/etc/cloud/cloud.cfg.d/99-config-drive.cfg", _ONLY_CONFIG_DRIVE)
+    # sudo looks for programs in that folder first.
+    script = 'mount --bind "$0" /usr/local/sbin && sh "$1"'
+    words = [*PRIVATE_MOUNTS, "sh", "-c", script, str(Path(__file__).with_name("partitions")), f"{described}/build.sh"]
+    subprocess.run(words, env=os.environ | variables, check=True)
+    built = (described / as_built().name).rename(target.with_name(as_built().name))
+    subprocess.run(["qemu-img", "convert", "-O", "raw", built, target], check=True)
 
 
-def _sources(archive: apt_archive.Archive) -> list[str]:
-    """This computer's package sources, for the image's release."""
-    return [source.line().replace(f" {archive.suite}", f" {RELEASE}") for source in archive.sources]
-
-
-def _write_into(image: Path, path: str, text: str) -> None:
-    with tempfile.NamedTemporaryFile("w") as file:
-        file.write(text)
-        file.flush()
-        _debugfs(image, f"write {file.name} {path}", "-w")
-    # debugfs exits with 0 even if its command fails.
-    assert _debugfs(image, f"cat {path}") == text
-
-
-def _debugfs(image: Path, command: str, *options: str) -> str:
-    words = ["debugfs", *options, "-R", command, str(image)]
+def _debugfs(image: Path, command: str) -> str:
+    words = ["debugfs", "-R", command, f"{image}?offset={_ROOT_OFFSET}"]
     return subprocess.run(words, check=True, capture_output=True, text=True).stdout
 
 
-def _download_packages(image: Path, archive: apt_archive.Archive, target: Path) -> None:
+def _download_packages(image: Path, target: Path) -> None:
     """Download what the image lacks of a Docker host's packages."""
     (target / "partial").mkdir(parents=True)
     with tempfile.TemporaryDirectory() as state:
-        apt = _apt_of(image, archive, Path(state), target)
+        apt = _apt_of(image, Path(state), target)
         subprocess.run([*apt, "update", "--error-on=any"], check=True)
         wanted = (*engine.PACKAGES, *engine.AGENT_PACKAGES)
         subprocess.run([*apt, "install", "--yes", "--download-only", "--no-install-recommends", *wanted], check=True)
@@ -139,11 +125,11 @@ def _download_packages(image: Path, archive: apt_archive.Archive, target: Path) 
     (target / "Packages").write_bytes(subprocess.check_output(["dpkg-scanpackages", "."], cwd=target))
 
 
-def _apt_of(image: Path, archive: apt_archive.Archive, state: Path, archives: Path) -> list[str]:
+def _apt_of(image: Path, state: Path, archives: Path) -> list[str]:
     """An apt that believes the image's packages to be installed, and changes nothing on this computer."""
     (state / "lists/partial").mkdir(parents=True)
     (state / "status").write_text(_debugfs(image, "cat /var/lib/dpkg/status"))
-    (state / "sources.list").write_text("\n".join([*_sources(archive), ""]))
+    (state / "sources.list").write_text("\n".join([*sources(RELEASE), ""]))
     settings = {
         "Dir::State": state,
         "Dir::State::status": state / "status",

@@ -1,11 +1,11 @@
-"""A virtual machine under QEMU's software emulation, which boots the image with the kernel that is in it."""
+"""A virtual machine under QEMU's software emulation, which boots the image through its boot loader."""
 
 from __future__ import annotations
 
 import shlex
 import subprocess
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -15,16 +15,10 @@ from tests.kubernetes.closed_network import ClosedNetwork
 from tests.kubernetes.inventory_machines import Entry
 from tests.vms import image
 from tests.vms.config_drive import NAME, USER, write_drive
+from tests.vms.image import PATIENCE
 from tests.vms.network import HARDWARE_ADDRESS, SERVER, TAP, running
 
-PATIENCE = 1800
-"""Seconds after which a test gives up waiting; on a busy computer, a boot takes many minutes."""
-
-_KERNEL_OPTIONS = (
-    "root=LABEL=cloudimg-rootfs ro console=ttyS0 no_timer_check nowatchdog mitigations=off init_on_alloc=0 "
-    f"systemd.default_timeout_start_sec={PATIENCE} systemd.default_device_timeout_sec={PATIENCE}"
-)
-"""Under emulation, systemd's own timeouts would strike (systemd(1), "Kernel command line")."""
+DISK_SIZE = "12G"
 
 _BOOT_ID = "cat /proc/sys/kernel/random/boot_id"
 
@@ -86,35 +80,38 @@ def virtual_machine(
     folder: Path, network: ClosedNetwork, *, processors: int = 1, busy_apt: bool = False
 ) -> Iterator[VirtualMachine]:
     """A new machine, as soon as one can log in to it: its first boot may not be over."""
-    (folder / "known_hosts").write_text(f"{SERVER} {host_key(folder, NAME)}\n")
+    assert image.disk().exists(), "there is no image: sh tests/vms/setup tests.vms.image"
+    host_key(folder, NAME)
     write_drive(folder / "drive.iso", folder, busy_apt=busy_apt)
-    disk = folder / "disk.qcow2"
-    subprocess.run(["qemu-img", "create", "-q", "-f", "qcow2", "-b", image.disk(), "-F", "raw", disk], check=True)
+    overlay = ("-f", "qcow2", "-b", str(image.disk()), "-F", "raw")
+    subprocess.run(["qemu-img", "create", "-q", *overlay, folder / "disk", DISK_SIZE], check=True)
+    hardware = ["qemu-system-x86_64", "-cpu", "Nehalem", "-smp", str(processors), "-vga", "std"]
+    with booted(folder, network, [*hardware, "-drive", f"file={folder}/drive.iso,media=cdrom,format=raw"]) as machine:
+        yield machine
+
+
+@contextmanager
+def booted(folder: Path, network: ClosedNetwork, hardware: Sequence[str]) -> Iterator[VirtualMachine]:
+    """The machine with the folder's `disk`, which is removed at the end; `hardware` begins QEMU's command."""
+    (folder / "known_hosts").write_text(f"{SERVER} {host_key(folder, NAME)}\n")
     try:
-        with running(network, _qemu(folder, processors), folder / "qemu.log") as emulator:
+        with running(network, [*hardware, "-nodefaults", *_devices(folder)], folder / "qemu.log") as emulator:
             machine = VirtualMachine(folder, network, emulator)
             machine.wait_for_boot()
             yield machine
     finally:
-        disk.unlink()
+        (folder / "disk").unlink()
 
 
-def _qemu(folder: Path, processors: int) -> list[str]:
-    kernel, ram_disk = image.boot_files()
+def _devices(folder: Path) -> list[str]:
     options = [
         ("-accel", "tcg"),
-        ("-kernel", str(kernel)),
-        ("-initrd", str(ram_disk)),
-        ("-append", _KERNEL_OPTIONS),
-        ("-cpu", "Nehalem"),
-        ("-smp", str(processors)),
         ("-m", "3072"),
         ("-display", "none"),
         ("-serial", f"file:{folder}/console.log"),
         ("-device", "virtio-rng-pci"),
-        ("-drive", f"file={folder}/disk.qcow2,if=virtio,cache=unsafe"),
-        ("-drive", f"file={folder}/drive.iso,media=cdrom,format=raw"),
+        ("-drive", f"file={folder}/disk,if=virtio,cache=unsafe"),
         ("-netdev", f"tap,id=port,ifname={TAP},script=no,downscript=no"),
         ("-device", f"virtio-net-pci,netdev=port,mac={HARDWARE_ADDRESS},romfile="),
     ]
-    return ["qemu-system-x86_64", "-nodefaults", *(word for option in options for word in option)]
+    return [word for option in options for word in option]
