@@ -174,7 +174,7 @@ async def refuse_destruction(context: EnvironmentContext) -> None:
         raise AlreadyOwned(foreign, fix=fix)
     unsure = records and "" not in owners and not context.cloud.keeps_machines
     if unsure and context.store.values.get(context.name, "", EXPORTED):
-        message = "it was exported, and no machine confirms that this home still owns it"
+        message = "it was exported or backed up, and no machine confirms that this home still owns it"
         raise Refusal(message, where=context.name, fix=f"start one of them and try again; or {fix}")
 
 

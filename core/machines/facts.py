@@ -16,6 +16,9 @@ from core.support.shared_requests import BatchedRequests
 
 _FACTS = script("facts.sh")
 
+_TIMEOUT = 270
+"""Seconds, just below a step's deadline: a node's first answer has the checksums of 700 MB of programs."""
+
 
 async def gather(connection: Connection, desired: DesiredState) -> Facts:
     """Gather the facts that the desired state refers to, together with those of other pending requests.
@@ -61,7 +64,7 @@ async def _gather(connection: Connection, states: Sequence[DesiredState | None])
 
 
 async def _run_script(connection: Connection, request: str) -> str:
-    completed = await connection.feed(_FACTS, [f"{request}\n".encode()], timeout=120)
+    completed = await connection.feed(_FACTS, [f"{request}\n".encode()], timeout=_TIMEOUT)
     if completed.status:
         error_output = last_lines(completed.stderr, 3)
         raise Trouble(f"its facts cannot be read (status {completed.status}): {error_output}", where=connection.name)

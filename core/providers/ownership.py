@@ -15,14 +15,11 @@ from core.machines.ssh.connection import Connection
 from core.machines.ssh.connections import Connections
 from core.machines.ssh.errors import command_error
 from core.providers.marks import Mark, describe_owner, desired_mark, is_same_machine, read_mark
-from core.support.deadlines import Deadline
+from core.support.deadlines import SLOW_ANSWER, Deadline
 from core.support.errors import Refusal, Trouble
 
 _CHANGE = Path(__file__).with_name("mark.sh").read_text(encoding="utf-8")
 _MARK_CHANGED = 3
-
-OWNER_TIMEOUT = 15.0
-"""Seconds that a machine may take to report its owner."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,7 +43,7 @@ class Ownership:
     async def current_owner(self, connections: Connections, component: str, machine: str) -> str | None:
         """The owner that a recorded machine reports now: empty if it is ours, None if it does not answer."""
         try:
-            async with Deadline(OWNER_TIMEOUT):
+            async with Deadline(SLOW_ANSWER):
                 facts = await gather_host(await connections.get(machine))
         except (Trouble, OSError, TimeoutError):
             return None

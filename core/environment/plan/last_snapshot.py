@@ -10,10 +10,10 @@ from core.cluster.etcd.snapshots import SNAPSHOT_TIMEOUT, take_snapshot
 from core.engine.step import Change, Report, Step
 from core.environment.context import EnvironmentContext
 from core.environment.plan.removal_losses import last_declaration
-from core.support.deadlines import Deadline
+from core.support.deadlines import SLOW_ANSWER, Deadline
 from core.support.errors import Trouble
 
-_OBSERVE_TIMEOUT = 30.0
+_OBSERVE_TIMEOUT = 2 * SLOW_ANSWER
 """Seconds to find the machines that answer; each of them gets less."""
 
 

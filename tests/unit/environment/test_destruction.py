@@ -60,5 +60,5 @@ async def test_an_exported_environment_whose_machines_are_silent_stays(
     store: Store, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     await destroyed(store, monkeypatch, None, None)
-    with pytest.raises(Refusal, match="it was exported, and no machine confirms"):
+    with pytest.raises(Refusal, match="it was exported or backed up, and no machine confirms"):
         await destroyed(store, monkeypatch, None, None, exported=True)
