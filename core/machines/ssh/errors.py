@@ -90,9 +90,9 @@ def command_error(machine: str, command: str, completed: Completed) -> Trouble:
 
 
 def shorten_command(command: str) -> str:
-    """A command as shown in error messages; our scripts are shown by their first line, a descriptive comment."""
+    """A command as shown in error messages; our scripts are shown by the first clause of their comment."""
     if command.startswith("# "):
-        return command.partition("\n")[0].removeprefix("# ")
+        return re.split(r"[.;]\s|\n", command, maxsplit=1)[0].removeprefix("# ")
     return command if len(command) <= _MAX_COMMAND_LENGTH else command[: _MAX_COMMAND_LENGTH - 1] + "…"
 
 

@@ -79,6 +79,12 @@ async def test_a_command_timeout_counts_as_unreachable(connections: Connections)
     assert (await machine.run("echo still here")).stdout == "still here\n"
 
 
+async def test_a_script_is_named_by_its_purpose_alone(connections: Connections) -> None:
+    machine = await connections.get("m1")
+    with pytest.raises(Unreachable, match="`Waits for a while` did not finish"):
+        await machine.run("# Waits for a while; touches nothing. It reads no input.\nexec sleep 20", timeout=0.3)
+
+
 async def test_a_lost_connection_is_reported_and_reopened(connections: Connections, sshd: Sshd) -> None:
     machine = await connections.get("m1")
     await machine.run("true")

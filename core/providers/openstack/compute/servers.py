@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Any
 
@@ -66,6 +67,9 @@ _CHEAP_CHECKS = 20
 
 _STATUS_CHANGE_TIMEOUT = 60.0
 """Seconds in which a server's status should change after a call."""
+
+_COLOURS = re.compile(r"\x1b?\[\d[\d;:]*m")
+"""Nova removes only the escape character of these (nova/api/openstack/compute/console_output.py)."""
 
 CreateServer = Callable[[int], Awaitable[Server]]
 
@@ -214,7 +218,7 @@ class Servers:
         answer: Any = await self._calls.query(
             lambda cloud: cloud.compute.get_server_console_output(server.id, length=lines)
         )
-        return str(answer.get("output", "")) if isinstance(answer, Mapping) else str(answer)
+        return _COLOURS.sub("", str(answer.get("output", "") if isinstance(answer, Mapping) else answer))
 
     async def _request_deletion(self, server: Server, *, force: bool = False) -> None:
         def delete(cloud: Any) -> None:

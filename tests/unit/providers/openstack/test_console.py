@@ -57,6 +57,11 @@ async def test_the_end_of_the_console_is_in_the_message() -> None:
     assert "security groups and the routes" in caught.value.fix
 
 
+async def test_what_nova_leaves_of_colours_is_removed() -> None:
+    cloud = openstack("[[0;32m  OK  [0m] Finished [0;1;39mssh.service[0m in [mem 0x1]")
+    assert await cloud.console("kube-2") == "[  OK  ] Finished ssh.service in [mem 0x1]"
+
+
 async def test_an_empty_console_leaves_the_message_unchanged() -> None:
     with pytest.raises(Unreachable, match=r"^kube-2: 10\.76\.0\.9 port 22 did not respond in time \(waited 240 s\)$"):
         await step(openstack("  \n")).apply([], Report())
