@@ -83,22 +83,19 @@ def main() -> None:
             record.unlink()
 
 
+def machine_spec(environment: str, user_data: dict[str, Any], address: str, keys: Path) -> MachineSpec:
+    """The machine with the name and the keys of the user data; its host key is written into `keys`."""
+    name, (user,) = user_data["hostname"], user_data["users"]
+    (key := keys / f"key-{name}").touch(mode=0o600)
+    key.write_text(user_data["ssh_keys"]["ed25519_private"])
+    return MachineSpec(
+        environment, "-", "worker", name, key, user["ssh_authorized_keys"][0], options=(("address", address),)
+    )
+
+
 async def _spawn(settings: HookSettings, server: dict[str, Any]) -> None:
     user_data = yaml.safe_load(base64.b64decode(server["user_data"]))
-    key = Path(settings.home) / f"key-{user_data['hostname']}"
-    key.touch(mode=0o600)
-    key.write_text(user_data["ssh_keys"]["ed25519_private"])
-    (user,) = user_data["users"]
-    address = server["nics"][0]["ips"][0]["address"]
-    spec = MachineSpec(
-        environment=settings.environment,
-        component="-",
-        role="worker",
-        name=user_data["hostname"],
-        host_key=key,
-        login_key=user["ssh_authorized_keys"][0],
-        options=(("address", address),),
-    )
+    spec = machine_spec(settings.environment, user_data, server["nics"][0]["ips"][0]["address"], Path(settings.home))
     await settings.cloud().create(spec, say)
     for file in user_data["write_files"]:
         target = Path(settings.home) / "nspawn" / settings.environment / spec.name / "root" / file["path"].lstrip("/")
