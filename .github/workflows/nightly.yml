@@ -40,7 +40,7 @@ jobs:
       SEED: ${{ inputs.seed || github.run_id }}
     steps:
       - uses: actions/checkout@v4
-        with: {fetch-depth: 0}  # The suite `server` runs the last release.
+        with: {fetch-depth: 0}  # Two suites run the last release.
       - uses: ./.github/actions/prepare
       - if: matrix.suite == 'pythons'
         run: |
@@ -48,6 +48,10 @@ jobs:
             micromamba create -y -q -p "/opt/python$minor" -c conda-forge "python=$minor"
             ln -s "/opt/python$minor/bin/python$minor" /usr/local/bin/
           done
+      - if: matrix.suite == 'rust-tools'
+        run: |
+          micromamba create -y -q -p /opt/rust -c conda-forge rust
+          echo /opt/rust/bin >>"$GITHUB_PATH"
       - run: |
           echo "To repeat this run: .ci/long $SUITE --seed $SEED"
           .ci/long "$SUITE" --seed "$SEED"

@@ -58,8 +58,8 @@ def assert_is_ready(home: Home) -> None:
     assert components["web"]["ready_replicas"] == 3
 
 
-def test_both_releases_have_a_sample() -> None:
-    assert {"7b82b95", "63fde73"} <= set(RELEASES)
+def test_every_release_has_a_sample() -> None:
+    assert {"7b82b95", "63fde73", "a26bdbe5"} <= set(RELEASES)
 
 
 @pytest.mark.parametrize("release", RELEASES)

@@ -17,8 +17,8 @@ probe() {
     mkdir -p probe/etc probe/usr/bin probe/usr/lib/systemd/system
     echo /etc/probe.conf >probe/DEBIAN/conffiles
     echo "version $1" >probe/etc/probe.conf
-    cp /bin/sleep probe/usr/bin/probe
-    printf '[Service]\nExecStart=/usr/bin/probe infinity\n' >probe/usr/lib/systemd/system/probe.service
+    cp /bin/dash probe/usr/bin/probe
+    printf '[Service]\nExecStart=/usr/bin/probe -c "sleep infinity; exit"\n' >probe/usr/lib/systemd/system/probe.service
     dpkg-deb --build probe "$2"
 }
 

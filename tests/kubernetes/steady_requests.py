@@ -10,9 +10,9 @@ import urllib.request
 class Requests(threading.Thread):
     """Sends requests to a published application at a steady rate and records the failures."""
 
-    def __init__(self, url: str) -> None:
+    def __init__(self, url: str, host: str = "") -> None:
         super().__init__(daemon=True)
-        self._url = url
+        self._request = urllib.request.Request(url, headers={"Host": host} if host else {})
         self._done = threading.Event()
         self.count = 0
         self.failures: list[str] = []
@@ -22,7 +22,7 @@ class Requests(threading.Thread):
         while not self._done.wait(0.1):
             self.count += 1
             try:
-                with urllib.request.urlopen(self._url, timeout=5) as answer:
+                with urllib.request.urlopen(self._request, timeout=5) as answer:
                     answer.read()
                 self.answered.append(time.time())
             except OSError as error:

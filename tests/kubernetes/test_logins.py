@@ -40,8 +40,12 @@ def people(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[
     home = tmp_path_factory.mktemp("people")
     with machines("people", home, SUBNET, ("one", "two", "three")) as entries:
         for entry in entries.values():
-            lab.shell(entry, f"printf %s {shlex.quote(PASSWORD)} | sh -c {shlex.quote(_ADA)}")
+            add_ada(lab, entry)
         yield [_login(entry, home) for entry in entries.values()]
+
+
+def add_ada(lab: Lab, entry: Entry) -> None:
+    lab.shell(entry, f"printf %s {shlex.quote(PASSWORD)} | sh -c {shlex.quote(_ADA)}")
 
 
 def _login(entry: Entry, home: Path) -> Entry:

@@ -2,21 +2,17 @@
 
 from __future__ import annotations
 
-import io
 import json
-import subprocess
 from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 
-from core.support.tar import tarfile
+from tests.last_release import unpack_last_release
 from tests.server.commands import PASSPHRASE
 from tests.server.conftest import DOCUMENT
 from tests.server.serving import Server
 from tests.simulator.home import Home
-
-COMMIT = "a26bdbe5"
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(1200)]
 
@@ -34,14 +30,7 @@ LINES = [
 @pytest.fixture(scope="module")
 def released(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
     """The variables with which a new interpreter runs the last release."""
-    archive = subprocess.run(
-        ["git", "archive", COMMIT], cwd=Path(__file__).parents[2], capture_output=True, check=False
-    )
-    if archive.returncode:
-        pytest.skip(f"the history of this checkout lacks {COMMIT}")
-    with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as files:
-        files.extractall(directory := tmp_path_factory.mktemp("released"), filter="tar")
-    return {"PYTHONPATH": str(directory), "PYTHONSAFEPATH": "1"}
+    return unpack_last_release(tmp_path_factory.mktemp("released"))
 
 
 def commands_of(home: Home) -> Callable[..., str]:
