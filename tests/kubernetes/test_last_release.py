@@ -49,7 +49,6 @@ def containers(lab: Lab) -> list[str]:
 
 
 def test_no_request_fails_and_no_row_is_lost(years: Lab, former: Lab) -> None:
-    assert former.json("versions") != years.json("versions")
     public = {row["component"]: row for row in former.json("endpoints", "years") if row["scope"] == "public"}
     gateway, running = public["sql"]["address"], containers(former)
     password = (years.home / "keys/years/secrets/sql/postgresql/POSTGRES_PASSWORD").read_text()
@@ -67,6 +66,7 @@ def test_no_request_fails_and_no_row_is_lost(years: Lab, former: Lab) -> None:
         print(f"{len(ledger.acknowledged)} of {ledger.acknowledged[-1] + 1} rows were acknowledged")
         assert [(bool(client.answered), client.failures) for client in clients] == [(True, [])] * 2
         assert (containers(years), len(running)) == (running, 3)
+        assert "the database has version" in former.run("status", "years", code=4)
         restore(years, ledger, backup, years.home / "passphrase")
         years.run("deploy", "years")
         check(years, ledger)
