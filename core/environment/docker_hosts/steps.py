@@ -98,7 +98,7 @@ async def probe_host(context: HostContext) -> ComponentStatus:
     """The current status of a host, its machine and its containers."""
     host, node = context.host, context.node
     if not context.exists(node):
-        missing = ConditionStatus("Ready", "False", "NotDeployed", "the host's machine does not exist")
+        missing = ConditionStatus("Ready", "False", "NotDeployed", _describe_absence(context))
         return replace(host_status(host, (missing,)), applications=_applications(host, ()))
     try:
         async with open_engine(await context.connect(node)) as engine:
@@ -117,6 +117,13 @@ async def probe_host(context: HostContext) -> ComponentStatus:
     machine = replace(_node_status(context, node), impact=_impact(context))
     status = host_status(host, (_summary(conditions), *conditions), (machine,), instances)
     return replace(status, applications=_applications(host, containers))
+
+
+def _describe_absence(context: HostContext) -> str:
+    machine = context.machines.get(context.node.name)
+    if machine is None:
+        return "the host's machine does not exist; deploy the environment to create it"
+    return f"the host's machine {machine.name} is {machine.status}; deploy the environment to start it"
 
 
 def _applications(host: DockerStandaloneHost, containers: Sequence[Container]) -> tuple[ApplicationStatus, ...]:

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
 
 from core.api.status import ApplicationStatus, ComponentStatus, ConditionStatus, PoolStatus
-from core.cluster.context import ClusterContext
+from core.cluster.context import ETCD_STARTED, ClusterContext
+from core.cluster.etcd.quorum_recovery import lost_voters, recovery_advice
 from core.cluster.health.conditions import CHECK_TIMEOUT, api_unavailable, observe_cluster
 from core.cluster.health.emergency_access import emergency_notices
 from core.cluster.health.host_certificates import host_certificate_conditions
@@ -47,11 +49,22 @@ class ClusterKind:
         return replace(status, conditions=(*status.conditions, *emergency_notices(cluster)), nodes=nodes)
 
 
+async def _with_recovery_advice(context: ClusterContext, missing: ConditionStatus) -> ConditionStatus:
+    """No deployment brings back a control plane that was lost with etcd's quorum."""
+    if context.store.values.get(context.environment, context.name, ETCD_STARTED):
+        with suppress(TimeoutError):
+            async with asyncio.timeout(CHECK_TIMEOUT):
+                if await lost_voters(context):
+                    message = f"the control plane and etcd's quorum are lost; {await recovery_advice(context)}"
+                    return replace(missing, message=message)
+    return missing
+
+
 async def _probe_cluster(context: ClusterContext) -> ComponentStatus:
     cluster = context.blueprint.cluster
     unavailable = api_unavailable(context, "the cluster's control plane does not exist")
     if unavailable is not None and unavailable.status == "False":
-        return _cluster_status(cluster, (unavailable,))
+        return _cluster_status(cluster, (await _with_recovery_advice(context, unavailable),))
     observed = await observe_cluster(context)
     conditions = (*observed.conditions, *(await addon_conditions(context) if observed.seen else ()))
     conditions += await host_certificate_conditions(context) if observed.seen else ()

@@ -36,7 +36,7 @@ class ReadyStep:
         self._timeout = timeout
 
     async def probe(self) -> Sequence[Change]:
-        reason = await self._reason() if self._context.exists() else "its machine does not exist yet"
+        reason = await self._reason() if self._context.exists() else "its machine is not ready"
         return [Change("wait", f"application {self._application.name}", after=reason)] if reason else []
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:

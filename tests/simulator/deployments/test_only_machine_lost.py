@@ -27,6 +27,7 @@ def test_a_snapshot_brings_it_back(home: Home) -> None:
     assert "no machine is left for kube-1" in refusal
     assert "`gondolier restore FILE`" in refusal
     assert "gondolier recover" not in refusal
+    assert "`gondolier restore FILE`" in home.json("status", "lab")["components"][0]["conditions"][0]["message"]
     home.run("restore", str(max(home.path.glob("snapshots/lab/*.db.gz"))), "--yes")
     assert home.json("plan", "lab") == []
 

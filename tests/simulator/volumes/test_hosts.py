@@ -56,6 +56,17 @@ async def test_a_machine_that_is_silent_for_the_moment_keeps_its_volumes(lab: Ap
     assert await in_container(lab, "db", READ) == WRITTEN
 
 
+async def test_a_stopped_machine_is_not_taken_for_a_missing_one(lab: Applications) -> None:
+    async with observed(lab) as context:
+        box = context.hosts["box"]
+        await (await box.connect(box.node)).run("systemctl poweroff", check=False)
+    await lab.until(lambda status: "third is stopped; deploy" in status.conditions[0].message, "box")
+    assert await losses(lab, named("third")) == []
+    assert "does not exist" not in json.dumps(await lab.plan())
+    await lab.deployed_as(named("third"))
+    assert await in_container(lab, "db", READ) == WRITTEN
+
+
 async def _killed(home: Path, share: slice | None, chance: random.Random) -> None:
     """Kill moves at some of their waits; after every other kill the document has the former name again."""
     with Store(home) as store:
@@ -87,6 +98,7 @@ async def test_the_volumes_of_a_vanished_machine_are_named(lab: Applications) ->
     async with observed(lab) as context:
         name = context.hosts["box"].node.name
     await lab.inject("machine-vanished", name)
+    assert "does not exist; deploy" in (await lab.condition("Ready", "box"))[1]
     assert await losses(lab, named(name)) == ["box/ledger", "box/log"]
     await lab.deployed_as(named(name))
     assert "volume box/ledger starts empty" in lab.report.texts
