@@ -88,7 +88,6 @@ async def _rolling_changes(lab: CrashLab, points: Callable[[Turns], Sequence[Poi
         await lab.recover("deploy", point, 1, VOTERS[1], KUBELETS)
 
 
-@pytest.mark.timeout(600)
 async def test_a_deployment_and_changes_that_are_killed(lab: CrashLab, chance: random.Random) -> None:
     await _deployments(lab, some_points(lab.turns, chance, 1))
     await _rolling_changes(lab, lambda turns: some_points(turns, chance, 1))
