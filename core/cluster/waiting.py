@@ -63,7 +63,7 @@ async def wait_until_done(
 async def api_problem(context: ClusterContext) -> str:
     """Why the API cannot be used yet, empty if it can."""
     if not context.api_exists:
-        return "the control plane does not exist yet"
+        return "no control plane is running"
     try:
         await (await context.api()).fetch("/readyz")
     except (Trouble, OSError, Unknown) as trouble:

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
-from contextlib import suppress
 from dataclasses import replace
 
 from core.api.status import ApplicationStatus, ComponentStatus, ConditionStatus, PoolStatus
 from core.cluster.context import ETCD_STARTED, ClusterContext
-from core.cluster.etcd.quorum_recovery import lost_voters, recovery_advice
+from core.cluster.etcd.quorum_recovery import refuse_lost_quorum
 from core.cluster.health.conditions import CHECK_TIMEOUT, api_unavailable, observe_cluster
 from core.cluster.health.emergency_access import emergency_notices
 from core.cluster.health.host_certificates import host_certificate_conditions
@@ -22,7 +21,7 @@ from core.environment.kinds.addon_conditions import addon_conditions
 from core.environment.kinds.probing import with_reboots
 from core.environment.restricted_deployment import Restriction
 from core.model.schema.cluster import KubernetesCluster
-from core.support.errors import Trouble, Unknown
+from core.support.errors import Refusal, Trouble, Unknown
 
 
 class ClusterKind:
@@ -52,11 +51,13 @@ class ClusterKind:
 async def _with_recovery_advice(context: ClusterContext, missing: ConditionStatus) -> ConditionStatus:
     """No deployment brings back a control plane that was lost with etcd's quorum."""
     if context.store.values.get(context.environment, context.name, ETCD_STARTED):
-        with suppress(TimeoutError):
+        try:
             async with asyncio.timeout(CHECK_TIMEOUT):
-                if await lost_voters(context):
-                    message = f"the control plane and etcd's quorum are lost; {await recovery_advice(context)}"
-                    return replace(missing, message=message)
+                await refuse_lost_quorum(context, ())
+        except Refusal as refusal:
+            return replace(missing, message=f"{refusal.what}; {refusal.fix}")
+        except TimeoutError:
+            return replace(missing, message=f"{missing.message}, and etcd's other machines do not answer")
     return missing
 
 

@@ -1,4 +1,4 @@
-"""The advice for a protected cluster whose only machine is gone leads somewhere."""
+"""The advice for a cluster whose only machine or control plane is gone leads somewhere."""
 
 from __future__ import annotations
 
@@ -38,3 +38,12 @@ def test_it_can_be_destroyed(home: Home) -> None:
     assert "lab is no longer protected" in home.run("deploy", "lab", status=1)
     home.run("destroy", "lab", "--yes")
     assert home.json("environments") == []
+
+
+def test_silent_voters_are_to_be_started_before_a_restore(tmp_path: Path) -> None:
+    with home_at(tmp_path) as home:
+        home.apply(document(workers=2))
+        home.run("deploy", "lab")
+        home.run("simulator", "inject", "machine-vanished", "lab/kube-1")
+        home.run("simulator", "inject", "connection-refused", "lab/kube-2")
+        assert "start kube-2 first" in home.json("status", "lab")["components"][0]["conditions"][0]["message"]
