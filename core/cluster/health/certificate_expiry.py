@@ -19,7 +19,7 @@ from core.cluster.spec.certificates import AUTHORITIES, cluster_leaves, node_lea
 from core.cluster.spec.layout import Node
 from core.cluster.spec.pki import RENEW_BEFORE, Pki
 from core.cluster.templates import TEMPLATES
-from core.support.errors import Trouble, Unknown
+from core.support.errors import Refusal, Trouble, Unknown
 from core.support.spelling import counted
 
 _SCRIPT = TEMPLATES.joinpath("certificates.sh").read_text(encoding="utf-8")
@@ -64,6 +64,17 @@ async def observe_certificates(context: ClusterContext) -> list[Validity]:
         *_local_certificates(context.blueprint.pki, shared),
         *(certificate for certificates in by_node for certificate in certificates),
     ]
+
+
+async def refuse_expired(context: ClusterContext, change: str) -> None:
+    """Raises `Refusal` if certificates have expired, for a change that needs etcd before a run would renew them."""
+    now = time.time()
+    if any(each.ends <= now and not each.authority for each in await observe_certificates(context)):
+        raise Refusal(
+            f"{change} needs etcd, which does not answer: the cluster's certificates have expired",
+            where=context.name,
+            fix=f"renew them with `gondolier maintain {context.environment}`, then try again",
+        )
 
 
 def certificates_condition(

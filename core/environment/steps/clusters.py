@@ -11,6 +11,7 @@ from core.cluster.context import ETCD_STARTED, ClusterContext
 from core.cluster.daemons.etcd import list_members
 from core.cluster.etcd.quorum_recovery import recovery_advice, refuse_lost_quorum
 from core.cluster.etcd.restore_request import pending_restore
+from core.cluster.health.certificate_expiry import refuse_expired
 from core.cluster.nodes.bundled_images import with_bundled_images
 from core.cluster.plan.acme import acme_steps
 from core.cluster.plan.etcd import etcd_member_changes
@@ -49,6 +50,8 @@ async def steps_of_cluster(context: EnvironmentContext, cluster: ClusterContext)
         await pin_running_versions(cluster)
     else:
         installed = await resolve_versions(cluster, members or ())
+    if members == () and is_upgrade(cluster, installed):
+        await refuse_expired(cluster, "the snapshot before the upgrade")
     await observe_former_roles(cluster)
     cluster.keeping_settings = _keeping_settings(context, cluster)
     workers = (node for node in cluster.blueprint.layout.of("worker") if node.name not in order)
@@ -142,6 +145,7 @@ async def _refuse_quorum_loss(cluster: ClusterContext, members: Sequence[Member]
 async def _refuse_removals(cluster: ClusterContext, trouble: str) -> None:
     """A machine must not leave while it is unknown whether etcd needs it."""
     if leaving := ", ".join(node.name for node in cluster.blueprint.layout.leaving):
+        await refuse_expired(cluster, f"removing {leaving}")
         raise Refusal(
             f"{leaving} cannot leave while etcd does not answer: {trouble}",
             where=cluster.name,
