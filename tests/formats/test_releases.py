@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
+from cryptography import x509
 
 from core.store.machines import MachineRecord
 from core.store.store import Store
@@ -47,6 +49,13 @@ def key_files(home: Home) -> dict[str, bytes]:
     return {os.path.relpath(file, keys): file.read_bytes() for file in (keys / "login", *keys.rglob("*ca.key"))}
 
 
+def renew_if_expired(home: Home) -> None:
+    """A sample ages like any home: after a year, it needs `maintain` before an upgrade."""
+    certificate = x509.load_pem_x509_certificate((home.path / "keys/shop/clusters/alpha/admin.crt").read_bytes())
+    if certificate.not_valid_after_utc <= datetime.now(UTC):
+        home.run("maintain", "shop")
+
+
 def assert_has_its_history(home: Home) -> None:
     assert len(home.json("history", "shop")) >= 3
     assert GREETING in home.run("history", "shop", "1")
@@ -71,6 +80,7 @@ def test_a_home_opens_and_its_environment_is_deployed_again_on_the_same_machines
     assert "read-only" in home.run("deploy", "demo", status=4)
     before = endpoints(home), key_files(home), machines(home)
 
+    renew_if_expired(home)
     home.apply(home.json("history", "shop", "3")["document"])
     home.run("deploy", "shop")
 
