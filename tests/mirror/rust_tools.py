@@ -14,7 +14,8 @@ from tests.mirror.systems import BOOTABLE, System
 
 VERSIONS = {"sudo-rs": "0.2.13", "coreutils": "0.8.0"}
 
-_FEATURES = {"sudo-rs": "pam-login", "coreutils": "unix"}
+# Without --bin, cargo misses the optional program uudoc, and builds everything again.
+_OPTIONS = {"sudo-rs": ["--features=pam-login"], "coreutils": ["--features=unix", "--bin=coreutils"]}
 _PROGRAMS = store.cache() / "rust" / "-".join(VERSIONS.values())
 
 # Ubuntu keeps GNU's cp, mv and rm.
@@ -36,7 +37,7 @@ def main() -> None:
     quickly = {"OPT_LEVEL": "1", "LTO": "off", "CODEGEN_UNITS": "16"}
     variables = os.environ | {f"CARGO_PROFILE_RELEASE_{name}": value for name, value in quickly.items()}
     for name, version in VERSIONS.items():
-        options = ["--locked", f"--root={_PROGRAMS}", f"--features={_FEATURES[name]}"]
+        options = ["--locked", f"--root={_PROGRAMS}", *_OPTIONS[name]]
         subprocess.run(["cargo", "install", "--quiet", *options, f"{name}@{version}"], env=variables, check=True)
     print(SYSTEM.ensure())
 
