@@ -44,7 +44,10 @@ def make(world: World, keys: Keys) -> Maker:
     """A function that creates a running machine with a name."""
 
     async def made(name: str, **fields: str) -> Machine:
-        return await world.create(keys.spec(name, **fields))
+        machine = await world.create(keys.spec(name, **fields))
+        # SSH answers while its unit is still activating; this waits for the end of the boot.
+        assert await machine.units.start("ssh") == []
+        return machine
 
     return made
 

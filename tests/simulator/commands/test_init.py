@@ -55,8 +55,7 @@ async def silence(reader: object, writer: object) -> None:
     """A program that only holds its port."""
 
 
-async def test_without_a_terminal_flags_answer(machine: Machine, link: Connection) -> None:
-    await link.wait(60)
+async def test_without_a_terminal_flags_answer(machine: Machine) -> None:
     before = seen([machine])
     answer = json.loads((await init(f"{at(machine)} --domain shop.example.org --acme ada@example.org --json")).stdout)
     assert answer.keys() == {"environment", "file", "document", "findings", "message"}
