@@ -148,7 +148,7 @@ async def test_a_foreign_object_of_the_same_name_is_reported_and_kept(shop: Lab,
 
 async def test_a_forbidden_namespace_is_refused_with_the_reason(shop: Lab) -> None:
     outcome = await shop.deploy(document(namespace="default"))
-    assert 'cannot list resource "configmaps" in API group "" in the namespace "default"' in outcome.message
+    assert 'cannot get resource "secrets" in API group "" in the namespace "default"' in outcome.message
 
 
 def _database(colour: str, volumes: Object) -> str:
