@@ -5,6 +5,9 @@ from __future__ import annotations
 from core.providers.nspawn.image import PACKAGES
 from tests.mirror.systems import BOOTABLE, System
 
+_QEMU = ("qemu-system-x86", "qemu-system-common", "qemu-system-data", "qemu-utils", "seabios")
+"""QEMU 10 is in the backports, and boots a server sooner than Debian 12's own 7.2."""
+
 HOST_SYSTEM = System(
     "cloud",
     "bookworm",
@@ -13,7 +16,8 @@ HOST_SYSTEM = System(
         *("mariadb-server", "rabbitmq-server", "memcached", "uwsgi-core", "uwsgi-plugin-python3", "sudo"),
         *("python3-keystone", "placement-common", "glance-common", "nova-common", "neutron-common"),
         *("python3-pymysql", "python3-memcache", "python3-libvirt"),
-        *("libvirt-daemon-system", "qemu-system-x86", "qemu-utils", "genisoimage"),
+        *("libvirt-daemon-system", "genisoimage"),
+        *(f"{name}/bookworm-backports" for name in _QEMU),
         *("dnsmasq-base", "dnsmasq-utils", "haproxy", "iptables", "ipset", "conntrack", "iputils-arping", "kmod"),
     ),
     'chroot "$1" systemctl disable mariadb rabbitmq-server haproxy libvirtd libvirt-guests',

@@ -38,9 +38,14 @@ class System:
         if not self.root.is_dir():
             with store.new_folder(self.root) as fresh:
                 fresh.chmod(0o755)
-                command = ["mmdebstrap", *self._options(), self.release, str(fresh), *sources(self.release)]
+                command = ["mmdebstrap", *self._options(), self.release, str(fresh), *self._sources()]
                 subprocess.run([*PRIVATE_MOUNTS, *command], stdin=subprocess.DEVNULL, check=True)
         return self.root
+
+    def _sources(self) -> list[str]:
+        """The release's sources, and those of packages that are written `name/suite`."""
+        suites = sorted({name.partition("/")[2] for name in self.packages if "/" in name})
+        return [*sources(self.release), *(sources(suite)[0] for suite in suites)]
 
     def _options(self) -> list[str]:
         return [

@@ -41,6 +41,9 @@ _BUSY_APT = shlex.join(
     ["systemd-run", "--no-block", "python3", "-c", Path(__file__).with_name("hold_apt.py").read_text()]
 )
 
+_LONG_TIME_SLICES = "cd /sys/kernel/debug/sched && echo NO_WAKEUP_PREEMPTION >features && echo 12000000 >base_slice_ns"
+"""For each boot; README.md has the reason. Source: Linux's kernel/sched/debug.c and features.h."""
+
 
 def write_drive(target: Path, keys: Path, *, busy_apt: bool) -> None:
     """Write the drive for a machine with the login key and the host key in `keys`."""
@@ -76,6 +79,6 @@ async def _request(keys: Path) -> dict[str, Any]:
 def vendor_data(packages: str, script: str) -> str:
     """A cloud's own package source, a group with the login's name as on Ubuntu, and a script for the first boot."""
     sources = f"rm /etc/apt/sources.list.d/*; echo 'deb [trusted=yes] {packages} ./' >/etc/apt/sources.list"
-    commands = [["cloud-init-per", "instance", "vendor", "sh", "-c", f"{sources}; {script}"]]
+    commands = [["cloud-init-per", "instance", "vendor", "sh", "-c", f"{sources}; {script}"], _LONG_TIME_SLICES]
     document = {"groups": [USER], "apt": {"preserve_sources_list": True}, "bootcmd": commands}
     return "#cloud-config\n" + yaml.safe_dump(document)

@@ -27,10 +27,10 @@ PATIENCE = 1800
 """Seconds after which a test gives up waiting; on a busy computer, a boot takes many minutes."""
 
 KERNEL_OPTIONS = (
-    "nowatchdog mitigations=off init_on_alloc=0 "
+    "nowatchdog mitigations=off init_on_alloc=0 highres=off tsc=reliable "
     f"systemd.default_timeout_start_sec={PATIENCE} systemd.default_device_timeout_sec={PATIENCE}"
 )
-"""Under emulation, systemd's own timeouts would strike (systemd(1), "Kernel command line")."""
+"""For emulation; README.md has the reasons. Sources: Linux's kernel-parameters.txt, and systemd(1)."""
 
 _ROOT_OFFSET = 2**20
 """Where diskimage-builder's only partition begins."""
