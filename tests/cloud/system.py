@@ -6,7 +6,7 @@ from core.providers.nspawn.image import PACKAGES
 from tests.mirror.systems import BOOTABLE, System
 
 _QEMU = ("qemu-system-x86", "qemu-system-common", "qemu-system-data", "qemu-utils", "seabios")
-"""QEMU 10 is in the backports, and boots a server sooner than Debian 12's own 7.2."""
+"""QEMU 10, from the backports: `cloud-cluster` has not passed with Debian 12's own 7.2."""
 
 HOST_SYSTEM = System(
     "cloud",

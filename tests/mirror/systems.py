@@ -45,7 +45,8 @@ class System:
     def _sources(self) -> list[str]:
         """The release's sources, and those of packages that are written `name/suite`."""
         suites = sorted({name.partition("/")[2] for name in self.packages if "/" in name})
-        return [*sources(self.release), *(sources(suite)[0] for suite in suites)]
+        mirror = asyncio.run(apt_archive.read()).mirror
+        return [*sources(self.release), *(f"deb {mirror} {suite} main" for suite in suites)]
 
     def _options(self) -> list[str]:
         return [

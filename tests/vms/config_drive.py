@@ -79,6 +79,8 @@ async def _request(keys: Path) -> dict[str, Any]:
 def vendor_data(packages: str, script: str) -> str:
     """A cloud's own package source, a group with the login's name as on Ubuntu, and a script for the first boot."""
     sources = f"rm /etc/apt/sources.list.d/*; echo 'deb [trusted=yes] {packages} ./' >/etc/apt/sources.list"
-    commands = [["cloud-init-per", "instance", "vendor", "sh", "-c", f"{sources}; {script}"], _LONG_TIME_SLICES]
+    first_boot = ["cloud-init-per", "instance", "vendor", "sh", "-c", f"{sources}; {script}"]
+    # cloud-init joins these into one script (`shellify` in its util.py).
+    commands = ["set -e", first_boot, _LONG_TIME_SLICES]
     document = {"groups": [USER], "apt": {"preserve_sources_list": True}, "bootcmd": commands}
     return "#cloud-config\n" + yaml.safe_dump(document)
