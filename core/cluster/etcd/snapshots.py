@@ -67,7 +67,7 @@ async def take_snapshot(context: ClusterContext, report: Report) -> Path:
     failures: dict[str, Trouble] = {}
     while True:
         try:
-            member = await context.ask_voter(_require_serving, exclude=failures)
+            member = await context.ask_voter(require_serving, exclude=failures)
         except Trouble as no_answer:
             raise next(reversed(failures.values()), no_answer) from None
         try:
@@ -200,7 +200,7 @@ async def snapshot_status(connection: Connection, path: str) -> SnapshotStatus:
     return SnapshotStatus(status["revision"], status["totalKey"], status["totalSize"])
 
 
-async def _require_serving(connection: Connection) -> Connection:
+async def require_serving(connection: Connection) -> Connection:
     """The connection, if its member serves; a snapshot needs no quorum."""
     await etcdctl(connection, "endpoint status -w json", seconds=3)
     return connection

@@ -13,14 +13,20 @@ from dataclasses import replace
 
 from core.cluster.context import ClusterContext
 from core.cluster.downloads import needed_artifacts
+from core.cluster.etcd.quorum_recovery import recovery_advice
 from core.cluster.etcd.restore_request import pending_restore
-from core.cluster.etcd.snapshots import take_snapshot
+from core.cluster.etcd.snapshots import require_serving, take_snapshot
 from core.cluster.spec.versions import INSTALLED, recorded_versions
 from core.cluster.updates.removed_apis import removal_notes, removed_apis_in_use
+from core.cluster.waiting import wait_until_done
 from core.engine.step import Change, Report, Step
 from core.machines.facts import gather_host
+from core.support.errors import Refusal, Transient
 
 PHASE = "upgrade"
+
+_ETCD_TIMEOUT = 120
+"""Seconds for etcd to start on machines that have just booted."""
 
 
 def is_upgrade(context: ClusterContext, installed: Mapping[str, str]) -> bool:
@@ -64,6 +70,7 @@ def _upgrade_step(context: ClusterContext, installed: Mapping[str, str]) -> Step
         report("downloaded the new versions")
         # An etcd with a pending restore already has its snapshot, and cannot give another.
         if not pending_restore(context):
+            await _wait_for_etcd(context, report)
             await take_snapshot(context, report)
             for text in await removed_apis_in_use(context, installed):
                 report(text, "warning")
@@ -74,6 +81,26 @@ def _upgrade_step(context: ClusterContext, installed: Mapping[str, str]) -> Step
 
     step = context.step(PHASE, f"prepare new versions for {context.name}", probe, apply, deadline=1800)
     return replace(step, advice=advice)
+
+
+async def _wait_for_etcd(context: ClusterContext, report: Report) -> None:
+    """Raises `Refusal` if no member answers in time: the steps that would repair etcd come after the snapshot."""
+
+    async def probe() -> Sequence[Change]:
+        try:
+            await context.ask_voter(require_serving)
+        except Transient as trouble:
+            return [Change("wait", "etcd", after=str(trouble))]
+        return []
+
+    try:
+        async with asyncio.timeout(_ETCD_TIMEOUT):
+            await wait_until_done(probe, report)
+    except TimeoutError:
+        raise Refusal(
+            "the snapshot before the upgrade needs etcd, which does not answer",
+            fix=f"start etcd.service, then deploy again; if it does not start, {await recovery_advice(context)}",
+        ) from None
 
 
 async def download_programs(context: ClusterContext) -> None:
