@@ -20,6 +20,7 @@ _ENVIRONMENTS = {
     "planes": "planes",
     "years": "years",
     "secure": "secure",
+    "single": "single",
     "story": "story",
 }
 """Which environment a test with this fixture is about."""

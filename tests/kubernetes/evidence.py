@@ -29,7 +29,7 @@ QUESTIONS = (
     f"for place in $({_SERVERS}); do {_REACH}; done",
     "journalctl -q --no-pager -n 30 -u haproxy -u gondolier-gateway",
     "journalctl -q --no-pager -n 40 -u gondolier-acme",
-    "journalctl -q --no-pager -n 30 -u calico-node -u flannel",
+    "journalctl -q --no-pager -n 30 -u calico-node -u flanneld",
     "journalctl -q --no-pager -n 30 -u kubelet -u kube-proxy",
 )
 """Each is asked on every machine; one that a machine has no answer to is left out."""

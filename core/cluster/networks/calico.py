@@ -13,12 +13,13 @@ from core.cluster.daemons.etcd import etcdctl
 from core.cluster.daemons.system_objects import Manifest
 from core.cluster.networks.calico_node import NODE_IMAGES, calico_state
 from core.cluster.networks.calico_objects import controller_objects, plugin_objects
+from core.cluster.networks.calico_restore import end_unknown_sandboxes
 from core.cluster.networks.calico_settings import run_calicoctl, settings_step
 from core.cluster.networks.protocol import Network, NetworkHealth, requiring
 from core.cluster.objects import objects_step
 from core.cluster.spec.blueprint import Blueprint
 from core.cluster.spec.layout import Node
-from core.engine.step import Step
+from core.engine.step import Report, Step
 from core.machines.ssh.connection import Connection
 from core.machines.state import DesiredState
 from core.support.errors import Trouble, Unreachable
@@ -87,8 +88,9 @@ class Calico(Network):
         await _remove_tunnel(connection)
         return (_UNIT,)
 
-    async def after_restore(self, context: ClusterContext, member: Connection) -> Mapping[str, str]:
+    async def after_restore(self, context: ClusterContext, member: Connection, report: Report) -> Mapping[str, str]:
         """On a node that joined after the snapshot, calico-node waits for the kubelet; `network_step` says why."""
+        await end_unknown_sandboxes(context, member, report)
         keys = (await etcdctl(member, f"get --prefix --keys-only {CALICO_NODES}")).split()
         nodes = (*context.blueprint.layout.nodes, *context.blueprint.layout.leaving)
         return {node.name: f"systemctl stop {_UNIT}" for node in nodes if CALICO_NODES + node.name not in keys}

@@ -5,11 +5,9 @@ from __future__ import annotations
 import asyncio
 import base64
 import json
-import re
 import shlex
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from ipaddress import IPv4Interface
 
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.dns import query_dns
@@ -17,21 +15,22 @@ from core.cluster.daemons.etcd import etcdctl
 from core.cluster.daemons.system_objects import DNS_APP
 from core.cluster.networks.agents import find_agents
 from core.cluster.networks.files import FOLDER, bridge_state
+from core.cluster.networks.flannel import SUBNET_FILE, flannel_subnets
 from core.cluster.networks.protocol import Network, NetworkHealth
 from core.cluster.spec.blueprint import Blueprint
 from core.cluster.spec.layout import Node
+from core.engine.step import Report
 from core.kube.client import paths
 from core.kube.rows import PodRow
 from core.kube.rows.status_text import pod_ready
 from core.machines.ssh.connection import Connection
 from core.machines.state import DesiredState, File, combine
-from core.support.errors import Trouble, Unreachable
+from core.support.errors import Trouble
 
 _MARK = f"{FOLDER}/custom"
 """Written once, before any pod runs: a machine that is released loses the CNI configurations that are newer."""
 
-_SUBNET = "/run/flannel/subnet.env"
-_FORGET_SUBNET = f"rm -f {_SUBNET}; ip link delete cni0"
+_FORGET_SUBNET = f"rm -f {SUBNET_FILE}; ip link delete cni0"
 """A node that registers again gets another range. The bridge plug-in then refuses every pod while its bridge has the
 former address (containernetworking/plugins, plugins/main/bridge, `ensureAddr`)."""
 
@@ -68,14 +67,11 @@ class CustomNetwork(Network):
         await connection.run(_FORGET_SUBNET, check=False)
         return ()
 
-    async def after_restore(self, context: ClusterContext, member: Connection) -> Mapping[str, str]:
-        nodes = [node for node in context.blueprint.layout.nodes if context.exists(node)]
-        subnets = await asyncio.gather(*(_subnet(context, node) for node in nodes))
+    async def after_restore(self, context: ClusterContext, member: Connection, report: Report) -> Mapping[str, str]:
         commands = {}
-        for node, subnet in zip(nodes, subnets, strict=True):
-            if subnet:
-                is_kept = subnet.encode() in await _stored_node(member, node)
-                commands[node.name] = _STOP_FLANNEL if is_kept else f"{_STOP_FLANNEL}; {_FORGET_SUBNET}"
+        for node, subnet in await flannel_subnets(context):
+            is_kept = subnet.encode() in await _stored_node(member, node)
+            commands[node.name] = _STOP_FLANNEL if is_kept else f"{_STOP_FLANNEL}; {_FORGET_SUBNET}"
         return commands
 
 
@@ -106,15 +102,6 @@ async def _answers(context: ClusterContext, node: Node, pod: PodRow) -> bool:
             await query_dns(connection, pod.status.pod_ip, context.blueprint.cluster.dns_domain)
         return True
     return False
-
-
-async def _subnet(context: ClusterContext, node: Node) -> str:
-    """The range that a Flannel uses on a machine; empty with other networks, and if the machine is off."""
-    with suppress(Unreachable):
-        text = await (await context.connect(node)).read(_SUBNET) or b""
-        if setting := re.search(rb"FLANNEL_SUBNET=([0-9./]+)", text):
-            return str(IPv4Interface(setting[1].decode()).network)
-    return ""
 
 
 async def _stored_node(member: Connection, node: Node) -> bytes:

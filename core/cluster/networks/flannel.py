@@ -5,7 +5,9 @@ from __future__ import annotations
 import asyncio
 import json
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from ipaddress import IPv4Interface
 from typing import Any
 
 from core.cluster.context import ClusterContext, single_change
@@ -18,14 +20,15 @@ from core.cluster.spec.layout import Node
 from core.engine.step import Change, Report, Step
 from core.machines.ssh.connection import Connection
 from core.machines.state import Binary, DesiredState, Unit
-from core.support.errors import Transient, Trouble
+from core.support.errors import Refusal, Transient, Trouble, Unreachable
 
 FLANNEL_KEY = "/coreos.com/network/config"
 """etcd key of flanneld's configuration (its default `--etcd-prefix` plus /config)."""
 
 
 _FLANNELD = "/usr/local/bin/flanneld"
-_SUBNET = "/run/flannel/subnet.env"
+SUBNET_FILE = "/run/flannel/subnet.env"
+_LEASES = "/coreos.com/network/subnets/"
 _ADDRESS = re.compile(r'\\"PublicIP\\":\\"([^"\\]+)')
 
 
@@ -77,10 +80,34 @@ class Flannel(Network):
         for key in await self.keys_of(context, node):
             await etcdctl(await context.voter(), f"del '{key}'")
 
+    async def after_restore(self, context: ClusterContext, member: Connection, report: Report) -> Mapping[str, str]:
+        """Machines keep the subnets that their pods are in: flanneld would prefer a lease (`tryAcquireLease`)."""
+        addresses = context.blueprint.addresses
+        subnets = {addresses.get(node.name) or node.address: subnet for node, subnet in await flannel_subnets(context)}
+        for key in outdated_leases(await _leases(member), subnets):
+            await etcdctl(member, f"del '{key}'")
+            report(f"removed Flannel's outdated lease {key.removeprefix(_LEASES)}")
+        return {}
+
+
+async def flannel_subnets(context: ClusterContext) -> list[tuple[Node, str]]:
+    """The reachable nodes on which a Flannel has run, with their subnets."""
+    nodes = [node for node in context.blueprint.layout.nodes if context.exists(node)]
+    subnets = await asyncio.gather(*(_subnet(context, node) for node in nodes))
+    return [(node, subnet) for node, subnet in zip(nodes, subnets, strict=True) if subnet]
+
+
+async def _subnet(context: ClusterContext, node: Node) -> str:
+    with suppress(Unreachable, Refusal):
+        text = await (await context.connect(node)).read(SUBNET_FILE) or b""
+        if setting := re.search(rb"FLANNEL_SUBNET=([0-9./]+)", text):
+            return str(IPv4Interface(setting[1].decode()).network)
+    return ""
+
 
 async def flanneld_problem(connection: Connection) -> str:
     """Why flanneld is not ready on this machine, empty if it is."""
-    completed = await connection.run(f"systemctl is-active flanneld.service; test -s {_SUBNET}", check=False)
+    completed = await connection.run(f"systemctl is-active flanneld.service; test -s {SUBNET_FILE}", check=False)
     if (state := completed.stdout.strip()) != "active":
         return f"flanneld is {state or 'unknown'}"
     return "flanneld has no subnet yet" if completed.status else ""
@@ -102,10 +129,17 @@ def _flannel_plugins() -> list[dict[str, Any]]:
 
 async def flannel_leases(context: ClusterContext) -> dict[str, str]:
     """The keys of all leases, with the addresses of their machines."""
-    output = await context.ask_voter(
-        lambda voter: etcdctl(voter, "get --prefix /coreos.com/network/subnets/ -w fields")
-    )
-    return read_leases(output)
+    return await context.ask_voter(_leases)
+
+
+async def _leases(voter: Connection) -> dict[str, str]:
+    return read_leases(await etcdctl(voter, f"get --prefix {_LEASES} -w fields"))
+
+
+def outdated_leases(leases: Mapping[str, str], subnets: Mapping[str, str]) -> list[str]:
+    """The keys of the leases that contradict the `subnets` in use, which are given by the machines' addresses."""
+    used = {_LEASES + subnet.replace("/", "-"): address for address, subnet in subnets.items()}
+    return [key for key, address in leases.items() if used.get(key) != address and (key in used or address in subnets)]
 
 
 def read_leases(fields: str) -> dict[str, str]:

@@ -10,7 +10,7 @@ from core.cluster.context import ClusterContext
 from core.cluster.daemons.system_objects import Manifest
 from core.cluster.spec.blueprint import Blueprint
 from core.cluster.spec.layout import Node
-from core.engine.step import Step
+from core.engine.step import Report, Step
 from core.machines.ssh.connection import Connection
 from core.machines.state import DesiredState
 
@@ -73,8 +73,8 @@ class Network(Protocol):
         """Prepare the machine of a deleted node for new addresses; returns the units to restart with its kubelet."""
         return ()
 
-    async def after_restore(self, context: ClusterContext, member: Connection) -> Mapping[str, str]:
-        """A command for each machine that is not as the restored etcd `member` knows it."""
+    async def after_restore(self, context: ClusterContext, member: Connection, report: Report) -> Mapping[str, str]:
+        """Make the machines and the restored etcd `member` agree; returns a last command for those that need one."""
         return {}
 
 

@@ -42,6 +42,9 @@ from core.support.errors import Refusal, Trouble, Unknown, Unreachable
 
 _CONTROL_PLANE_UNITS = "kube-apiserver.service kube-controller-manager.service kube-scheduler.service"
 
+_WATCHERS = Change("restart", "daemons that have read the former state")
+"""What is left of a restore that was interrupted after etcd had started."""
+
 
 def with_restore(context: ClusterContext, steps: Sequence[Step]) -> list[Step]:
     """The steps of a cluster, with a pending restore before all that need etcd."""
@@ -65,29 +68,19 @@ def with_restore(context: ClusterContext, steps: Sequence[Step]) -> list[Step]:
 
 def _restore_step(context: ClusterContext, node: Node, restore: Restore) -> Step:
     """Start etcd on a node from the snapshot, with nothing else that could still serve the former state."""
-    snapshot = _snapshot_path(context, restore)
+    snapshot, finished = _snapshot_path(context, restore), False
 
     async def probe() -> Sequence[Change]:
         if context.exists(node) and await _is_restored(context, node, restore):
-            return []
+            return [] if finished else [_WATCHERS]
         return single_change("update", f"etcd on {node.name}", f"revision {revision_of(snapshot)} of {snapshot.name}")
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
-        connection = await context.connect(node)
-        desired = etcd_state(context.blueprint, node)
-        await _apply(context, connection, replace(desired, units=()), report)
-        if not await _exists(connection, restore.old_data_directory):
-            await _unpack(context, node, restore, report)
-        request_restore(context, replace(restore, begun=True))
-        context.store.values.set(
-            context.environment, context.name, RESTORED_REVISION, revision_of(snapshot) + restore.leap
-        )
-        await _stop_control_planes(context, report)
-        await _run_on_all(context, _set_aside_command(restore), exclude=[node.name])
-        await _exchange(connection, restore)
-        await _apply(context, connection, desired, report)
-        await _wait_until_serving(context, node, restore)
-        await _restart_watchers(context, connection)
+        nonlocal finished
+        if _WATCHERS not in changes:
+            await _start_from_snapshot(context, node, restore, report)
+        await _restart_watchers(context, await context.connect(node), report)
+        finished = True
         report(
             f"etcd on {node.name} has the state of {_local_time(snapshot)}; "
             f"its old data is in {restore.old_data_directory}"
@@ -98,6 +91,21 @@ def _restore_step(context: ClusterContext, node: Node, restore: Restore) -> Step
     return context.step(
         "etcd-restore", title, probe, apply, node=node, requires=requires, deadline=2 * SNAPSHOT_TIMEOUT
     )
+
+
+async def _start_from_snapshot(context: ClusterContext, node: Node, restore: Restore, report: Report) -> None:
+    connection, snapshot = await context.connect(node), _snapshot_path(context, restore)
+    desired = etcd_state(context.blueprint, node)
+    await _apply(context, connection, replace(desired, units=()), report)
+    if not await _exists(connection, restore.old_data_directory):
+        await _unpack(context, node, restore, report)
+    request_restore(context, replace(restore, begun=True))
+    context.store.values.set(context.environment, context.name, RESTORED_REVISION, revision_of(snapshot) + restore.leap)
+    await _stop_control_planes(context, report)
+    await _run_on_all(context, _set_aside_command(restore), exclude=[node.name])
+    await _exchange(connection, restore)
+    await _apply(context, connection, desired, report)
+    await _wait_until_serving(context, node, restore)
 
 
 def _kubelets_step(context: ClusterContext, after: Sequence[str]) -> Step:
@@ -173,7 +181,7 @@ async def _stop_control_planes(context: ClusterContext, report: Report) -> None:
                 raise Trouble(f"not everything of {units} stopped", where=name)
 
 
-async def _restart_watchers(context: ClusterContext, member: Connection) -> None:
+async def _restart_watchers(context: ClusterContext, member: Connection, report: Report) -> None:
     """Restart the nodes' daemons that cache what they have read; containers keep running.
 
     Kubelets wait until volumes are bound to their data, or a pod could start on a node that its data has left.
@@ -181,7 +189,7 @@ async def _restart_watchers(context: ClusterContext, member: Connection) -> None
     network = network_of(context.blueprint)
     watchers = [*network.daemons, "kube-proxy.service"]
     await _run_on_all(context, "systemctl stop kubelet.service")
-    await _run_on_each(context, await network.after_restore(context, member))
+    await _run_on_each(context, await network.after_restore(context, member, report))
     await _run_on_all(context, f"systemctl try-restart {' '.join(watchers)}")
 
 

@@ -9,6 +9,7 @@ import yaml
 
 from core.simulator.programs.daemons import CONTAINERD, runtime_problem
 from core.simulator.shell.calls import Call, command
+from core.simulator.shell.scripts import script
 
 _NO_SOCKET = "dial unix /run/containerd/containerd.sock: connect: no such file or directory"
 
@@ -66,6 +67,12 @@ async def crictl(call: Call) -> int:
         return 0
     call.err(f"gondolier simulator: unknown command: {' '.join(call.argv)}\n")
     return 127
+
+
+@script(r"# Ends the sandboxes in the pod network whose ids are not on standard input")
+async def end_sandboxes(call: Call, text: str) -> int:
+    """Finds none: simulated pods have no sandboxes, and their addresses are not in Calico's datastore."""
+    return 0
 
 
 def _requested_labels(words: tuple[str, ...]) -> list[tuple[str, str]]:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import shutil
 from collections.abc import Iterator
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -67,10 +68,23 @@ def test_a_snapshot_from_the_middle_of_a_rotation_gets_both_keys(scenario: Scena
     scenario.assert_settled()
 
 
-def test_the_key_of_an_interrupted_restore_stays_until_the_next_rotation(scenario: Scenario) -> None:
-    async def interrupted(*arguments: object) -> None:
-        raise Refusal("interrupted")
+async def interrupted(*arguments: object) -> None:
+    raise Refusal("interrupted")
 
+
+def test_a_restore_that_was_interrupted_after_etcd_started_still_restarts_the_daemons(scenario: Scenario) -> None:
+    with pytest.MonkeyPatch.context() as patched:
+        patched.setattr(restore, "_restart_watchers", interrupted)
+        scenario.run("restore", scenario.home / "lab.backup", "--yes", status=1)
+    with pytest.MonkeyPatch.context() as patched:
+        patched.setattr(restore, "_exchange", interrupted)
+        patched.setattr(restore, "_restart_watchers", restart := AsyncMock(wraps=restore._restart_watchers))
+        scenario.run("deploy", "lab")
+    restart.assert_awaited_once()
+    assert scenario.secrets() == {"first", "second"}
+
+
+def test_the_key_of_an_interrupted_restore_stays_until_the_next_rotation(scenario: Scenario) -> None:
     with pytest.MonkeyPatch.context() as patched:
         patched.setattr(restore, "_exchange", interrupted)
         for _ in range(2):

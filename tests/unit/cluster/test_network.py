@@ -7,6 +7,7 @@ import re
 import pytest
 
 from core.cluster.networks.calico_node import calico_state
+from core.cluster.networks.flannel import outdated_leases
 from core.cluster.nodes.certificates import certificates_step, pki_step
 from core.cluster.spec.blueprint import Blueprint, Quirks
 from core.machines.artifacts import version_table
@@ -54,3 +55,17 @@ async def test_calico_sees_a_small_mtu_on_an_interface_of_any_name(keyed: Bluepr
 @pytest.mark.parametrize(("mtu", "interface"), [(1450, "ens3"), (1450, "eth0"), (1500, "bond0"), (0, "")])
 async def test_calico_keeps_its_settings_where_its_mtu_fits(keyed: Blueprint, mtu: int, interface: str) -> None:
     assert mtu_patterns(keyed, Quirks(mtu=mtu, interface=interface)) == []
+
+
+@pytest.mark.parametrize(
+    ("subnets", "outdated"),
+    [
+        pytest.param({"10.0.0.7": "10.1.2.0/24"}, False, id="unchanged"),
+        pytest.param({"10.0.0.8": "10.1.3.0/24"}, False, id="machine is off"),
+        pytest.param({"10.0.0.7": "10.1.3.0/24"}, True, id="machine has another subnet"),
+        pytest.param({"10.0.0.8": "10.1.2.0/24"}, True, id="another machine has the subnet"),
+    ],
+)
+def test_a_restored_lease_yields_to_the_subnets_in_use(subnets: dict[str, str], outdated: bool) -> None:
+    key = "/coreos.com/network/subnets/10.1.2.0-24"
+    assert outdated_leases({key: "10.0.0.7"}, subnets) == ([key] if outdated else [])
