@@ -98,7 +98,7 @@ class Scenario:
         """The cluster is ready, the plan is empty, and the API server has one key."""
 
         async def look(lab: AdminLab) -> None:
-            assert await lab.plan() == []
+            assert (steps := await lab.plan()) == [], steps
             assert is_ready(await lab.component("alpha"))
 
         self.with_lab(look)

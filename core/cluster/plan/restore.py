@@ -32,6 +32,7 @@ from core.cluster.nodes.former_nodes import former_nodes_step
 from core.cluster.spec.keyring import Keyring
 from core.cluster.spec.layout import Node
 from core.cluster.spec.versions import ROLLING_BACK
+from core.cluster.updates.displaced import forget_displaced
 from core.engine.step import Change, Report, Step
 from core.machines.apply_state import apply_state
 from core.machines.facts import gather
@@ -130,6 +131,7 @@ def _record_step(context: ClusterContext, restore: Restore, requires: Sequence[s
         return [Change("update", "record of etcd's restore")] if pending_restore(context) else []
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
+        forget_displaced(context, since=taken_at(_snapshot_path(context, restore)))
         context.store.values.set(context.environment, context.name, RESTORED, restore.snapshot)
         context.store.values.delete(context.environment, context.name, PENDING)
 

@@ -23,5 +23,9 @@ def note_displaced(context: ClusterContext, pods: Iterable[PodRow]) -> None:
         context.store.values.set(context.environment, context.name, _KEY, workloads | displaced_workloads(context))
 
 
-def forget_displaced(context: ClusterContext) -> None:
-    context.store.values.delete(context.environment, context.name, _KEY)
+def forget_displaced(context: ClusterContext, since: float = 0.0) -> None:
+    """Forget the workloads that first lost a pod at this time or later."""
+    if earlier := {workload: moved for workload, moved in displaced_workloads(context).items() if moved < since}:
+        context.store.values.set(context.environment, context.name, _KEY, earlier)
+    else:
+        context.store.values.delete(context.environment, context.name, _KEY)
