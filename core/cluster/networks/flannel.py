@@ -82,8 +82,7 @@ class Flannel(Network):
 
     async def after_restore(self, context: ClusterContext, member: Connection, report: Report) -> Mapping[str, str]:
         """Machines keep the subnets that their pods are in: flanneld would prefer a lease (`tryAcquireLease`)."""
-        addresses = context.blueprint.addresses
-        subnets = {addresses.get(node.name) or node.address: subnet for node, subnet in await flannel_subnets(context)}
+        subnets = {context.blueprint.address(node): subnet for node, subnet in await flannel_subnets(context)}
         for key in outdated_leases(await _leases(member), subnets):
             await etcdctl(member, f"del '{key}'")
             report(f"removed Flannel's outdated lease {key.removeprefix(_LEASES)}")
