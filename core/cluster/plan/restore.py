@@ -184,7 +184,7 @@ async def _stop_control_planes(context: ClusterContext, report: Report) -> None:
 
 
 async def _restart_watchers(context: ClusterContext, member: Connection, report: Report) -> None:
-    """Restart the nodes' daemons that cache what they have read; containers keep running.
+    """Restart the nodes' daemons that cache what they have read; pods keep running unless they lost their address.
 
     Kubelets wait until volumes are bound to their data, or a pod could start on a node that its data has left.
     """
