@@ -197,7 +197,7 @@ def bare(fake: FakeBackend) -> None:
 
 def empty(fake: FakeBackend) -> None:
     """Remove the applications from the Docker host."""
-    _put(fake, replace(_host(), replicas=0, instances=()))
+    _put(fake, replace(_host(), replicas=0, ready_replicas=0, instances=()))
 
 
 def read_only(fake: FakeBackend) -> None:
