@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import json
+import shlex
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 
+from core.cluster.templates import TEMPLATES
 from tests.kubernetes.lab import Lab, document
 from tests.kubernetes.probes import eventually
 
@@ -79,6 +81,8 @@ def test_calico_restarts_only_the_pods_with_newer_addresses(single: Lab) -> None
     report = single.run("restore", str(before), "--yes")
     wait_for_replicas(single, 2)
     assert "newer than the snapshot" in report
+    exit_codes = "jsonpath={.items[*].status.containerStatuses[*].lastState.terminated.exitCode}"
+    assert kubectl(single, "get", "pods", "-o", exit_codes).split() == ["0", "0"], "they were stopped gracefully"
     running = sandboxes(single)
     assert of_host_network in running
 
@@ -86,6 +90,13 @@ def test_calico_restarts_only_the_pods_with_newer_addresses(single: Lab) -> None
     assert "newer than the snapshot" not in report
     assert "may have no network" not in report
     assert sandboxes(single) == running
+
+    # Without a whole restore, in which another step might start containerd first.
+    unknown = sandboxes(single, "--namespace", "default")
+    assert len(unknown) == 2
+    on_machine(single, "systemctl stop kubelet containerd")
+    script = shlex.quote(TEMPLATES.joinpath("sandboxes.sh").read_text())
+    assert set(on_machine(single, f"echo {' '.join(running - unknown)} | sh -c {script}").split()) == unknown
 
 
 @pytest.mark.parametrize("network", ["flannel"])

@@ -3,7 +3,12 @@
 # (Kubernetes, pkg/kubelet/kuberuntime/util, `PodSandboxChanged`).
 known=$(cat)
 # A new machine has no runtime yet.
-[ -e /etc/crictl.yaml ] && systemctl is-active --quiet containerd || exit 0
+[ -e /etc/crictl.yaml ] || exit 0
+if ! systemctl is-active --quiet containerd; then
+    # Containers outlive their daemon; each has a folder in its state directory (containerd, docs/ops.md).
+    ls -d /run/containerd/io.containerd.runtime.v2.task/*/* >/dev/null 2>&1 || exit 0
+    systemctl start containerd || exit
+fi
 namespace=k8s.io
 # Docker's containers are tasks of the same containerd; its own client may not be installed.
 [ ! -e /etc/systemd/system/cri-dockerd.service ] || namespace=moby

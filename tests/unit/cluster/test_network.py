@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import re
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
 from core.cluster.networks.calico_node import calico_state
+from core.cluster.networks.calico_restore import end_unknown_sandboxes
 from core.cluster.networks.flannel import outdated_leases
 from core.cluster.nodes.certificates import certificates_step, pki_step
 from core.cluster.spec.blueprint import Blueprint, Quirks
 from core.machines.artifacts import version_table
+from core.support.errors import Unreachable
 from tests.unit.cluster.conftest import MakeContext, control_plane, quiet
 
 
@@ -69,3 +72,13 @@ async def test_calico_keeps_its_settings_where_its_mtu_fits(keyed: Blueprint, mt
 def test_a_restored_lease_yields_to_the_subnets_in_use(subnets: dict[str, str], outdated: bool) -> None:
     key = "/coreos.com/network/subnets/10.1.2.0-24"
     assert outdated_leases({key: "10.0.0.7"}, subnets) == ([key] if outdated else [])
+
+
+async def test_a_dead_node_only_causes_a_warning_in_calicos_restore(
+    make_context: MakeContext, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    context, report = make_context([control_plane()]), Mock()
+    monkeypatch.setattr("core.cluster.networks.calico_restore.etcdctl", AsyncMock(return_value=""))
+    monkeypatch.setattr(type(context), "connect", AsyncMock(side_effect=Unreachable("no route")))
+    await end_unknown_sandboxes(context, Mock(), report)
+    report.assert_called_once_with("pods on kube-1 may have no network until it is rebooted: no route", "warning")
