@@ -10,11 +10,12 @@ from pathlib import Path
 
 import pytest
 
+from core.server.limits import ANONYMOUS_RATE
 from tests.peers.programs import schemathesis
 from tests.server.conftest import DOCUMENT
 from tests.server.serving import LAB, Api, Server
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.long, pytest.mark.timeout(1800)]
 
 _CHECKS = "not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance,ignored_auth"
 _LEFT_OUT = "^(follow_.*|log_out|revoke_tokens|set_read_only|destroy|abandon)$"
@@ -60,4 +61,6 @@ def test_schemathesis_finds_nothing(server: Server, tmp_path: Path) -> None:
     command: list[object] = [sys.executable, "-S", "-m", "schemathesis.cli", "run", f"{server.url}/openapi.json"]
     command += ["--tls-verify", server.certificate, "--header", f"Authorization: Bearer {server.admin.secret}"]
     command += ["--checks", _CHECKS, "--exclude-operation-id-regex", _LEFT_OUT, "--phases", "coverage,fuzzing"]
+    # Any request may lack a token, and 429 would hide the answer under test.
+    command += ["--rate-limit", f"{ANONYMOUS_RATE}/s"]
     run([*command, "--max-examples", "10", "--seed", "1"], tmp_path, PYTHONPATH=str(schemathesis()))
