@@ -98,10 +98,10 @@ def _catalogue(home: Home) -> None:
     parts = [part for entry in library().entries.values() if entry.listed for part in _parts(entry.id)]
     home.apply(_document(*parts))
     count = sum(len(part["applications"]) for part in parts)
-    _print_figure(f"the catalogue's 20 entries deployed, {count} applications", _timed(home, "deploy", "lab"), 20)
-    _print_figure("a deploy of the same that changes nothing", min(_timed(home, "deploy", "lab") for _ in range(3)), 2)
+    _print_figure(f"the catalogue's 20 entries deployed, {count} applications", home.seconds("deploy", "lab"), 20)
+    _print_figure("a deploy of the same that changes nothing", min(home.seconds("deploy", "lab") for _ in range(3)), 2)
     busy = _processor_seconds()
-    home.run("deploy", "lab")
+    home.seconds("deploy", "lab")
     print(f"{'its own processor time':<56} {_processor_seconds() - busy:6.1f} s")
 
 
@@ -116,12 +116,6 @@ def _parts(entry: str) -> tuple[dict[str, list[object]], ...]:
     return build_addition(
         AdditionRequest(entries[entry], entry, cluster="alpha", parameters=REQUIRED.get(entry, {})), entries
     ).components
-
-
-def _timed(home: Home, *arguments: str) -> float:
-    started = time.perf_counter()
-    home.run(*arguments)
-    return time.perf_counter() - started
 
 
 def _processor_seconds() -> float:

@@ -26,7 +26,7 @@ def main() -> int:
 
 
 def _start(home: Home) -> None:
-    _print_figure("simulator start, the command to its end", _timed(home, "simulator", "start"), 1)
+    _print_figure("simulator start, the command to its end", home.seconds("simulator", "start"), 1)
     home.run("simulator", "stop")
     started = time.perf_counter()
     asyncio.run(Client(home.path).start())
@@ -34,44 +34,38 @@ def _start(home: Home) -> None:
 
 
 def _demo(home: Home) -> None:
-    _print_figure("demo: 1 + 2 + 1 machines and a pod", _timed(home, "demo", "--headless"), 15)
-    _print_figure("a deploy that changes nothing", _timed(home, "deploy", "demo"))
-    _print_figure("status", _timed(home, "status", "demo"))
-    _print_figure("scale a worker up", _timed(home, "action", "demo/alpha", "scale-workers-up"), 3)
-    _print_figure("scale a worker down", _timed(home, "action", "demo/alpha", "scale-workers-down"))
-    _print_figure("scale a pod up", _timed(home, "action", "demo/web", "scale-pod-up"))
-    _print_figure("destroy", _timed(home, "destroy", "demo", "--yes"))
+    _print_figure("demo: 1 + 2 + 1 machines and a pod", home.seconds("demo", "--headless"), 15)
+    _print_figure("a deploy that changes nothing", home.seconds("deploy", "demo"))
+    _print_figure("status", home.seconds("status", "demo"))
+    _print_figure("scale a worker up", home.seconds("action", "demo/alpha", "scale-workers-up"), 3)
+    _print_figure("scale a worker down", home.seconds("action", "demo/alpha", "scale-workers-down"))
+    _print_figure("scale a pod up", home.seconds("action", "demo/web", "scale-pod-up"))
+    _print_figure("destroy", home.seconds("destroy", "demo", "--yes"))
 
 
 def _twenty(home: Home) -> None:
     home.apply(document(workers=17, gateways=2))
-    _print_figure("1 + 17 + 2 machines deployed", _timed(home, "deploy", "lab"))
-    _print_figure("a plan that finds nothing over 20 machines", _timed(home, "plan", "lab"), 2)
+    _print_figure("1 + 17 + 2 machines deployed", home.seconds("deploy", "lab"))
+    _print_figure("a plan that finds nothing over 20 machines", home.seconds("plan", "lab"), 2)
     _rolling(home, document(workers=17, gateways=2))
 
 
 def _rolling(home: Home, text: str) -> None:
     """Another file for each kubelet: the control plane, four batches of workers, two gateways."""
-    idle = _timed(home, "deploy", "lab")
+    idle = home.seconds("deploy", "lab")
     _print_figure("a deploy that changes nothing on them", idle)
     settings = "    updates: {max_unavailable: 5}\n    daemons: {kubelet: {maxPods: 100}}"
     home.apply(text.replace("    network: calico", f"    network: calico\n{settings}"))
-    took = _timed(home, "deploy", "lab")
+    took = home.seconds("deploy", "lab")
     _print_figure("a changed file on 20 machines, in 7 batches", took)
     _print_figure("of that, each batch", (took - idle) / 7)
 
 
 def _fifty(home: Home) -> None:
     home.apply(document(workers=50, gateways=4, replicas=20))
-    _print_figure("1 + 50 + 4 machines deployed", _timed(home, "deploy", "lab"), 60)
+    _print_figure("1 + 50 + 4 machines deployed", home.seconds("deploy", "lab"), 60)
     census = home.json("simulator", "status")
     print(f"{'simulator, memory with 55 machines':<44} {census['memory'] / 1e6:6.0f} MB")
-
-
-def _timed(home: Home, *arguments: str) -> float:
-    started = time.perf_counter()
-    home.run(*arguments)
-    return time.perf_counter() - started
 
 
 def _print_figure(what: str, seconds: float, most: float | None = None) -> None:

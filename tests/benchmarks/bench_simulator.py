@@ -36,6 +36,8 @@ from tests.simulator.kubernetes.serving import serving
 NODES, PODS, RATE = 200, 5000, 500
 MOST_MEGABYTES = 300
 _SECONDS = 20.0
+_STARTUP_SECONDS = 15.0
+"""The simulator is busy for some seconds after it has begun to answer."""
 
 
 def main() -> int:
@@ -67,7 +69,7 @@ async def report(simulator: asyncio.subprocess.Process, seconds: float) -> int:
     startup = await read_message(simulator)
     print(f"simulator: {NODES} nodes and {PODS} pods made in {startup['populate']:.1f} s")
     process = psutil.Process(simulator.pid)
-    await asyncio.sleep(2)
+    await asyncio.sleep(_STARTUP_SECONDS)
     idle = await share(process, 5)
     print(f"simulator: idle {100 * idle:.1f} % of a core, {megabytes(process):.0f} MB")
     arrived, listed, busy = await watched(startup["kubeconfig"], lambda: start(simulator), process, seconds)

@@ -7,6 +7,7 @@ import os
 import subprocess
 import sys
 import tempfile
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -46,6 +47,14 @@ class Home:
             stderr=subprocess.STDOUT,
             text=True,
         )
+
+    def seconds(self, *arguments: str) -> float:
+        """How long a command takes in a new interpreter; `run` would leave out its start and its imports."""
+        started = time.perf_counter()
+        with self.start(*arguments) as process:
+            output, _ = process.communicate()
+        assert process.returncode == 0, output
+        return time.perf_counter() - started
 
     def json(self, *arguments: str) -> Any:
         """The JSON that a command prints."""
