@@ -15,7 +15,7 @@ from tests.peers.programs import schemathesis
 from tests.server.conftest import DOCUMENT
 from tests.server.serving import LAB, Api, Server
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.long, pytest.mark.timeout(1200)]
 
 _CHECKS = "not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance,ignored_auth"
 _LEFT_OUT = "^(follow_.*|log_out|revoke_tokens|set_read_only|destroy|abandon)$"
@@ -54,6 +54,7 @@ def test_a_generated_client_deploys_follows_and_scales(server: Server, admin: Ap
     )
 
 
+@pytest.mark.timeout(1800)  # Its rate limit alone takes more than ten minutes.
 def test_schemathesis_finds_nothing(server: Server, tmp_path: Path) -> None:
     """Lab is read-only, so that most generated orders are refused at once."""
     server.admin("PUT", f"{LAB}/read-only", {"on": True})
