@@ -15,9 +15,10 @@ import msgspec
 
 from core.engine.bus import Bus, Subscription
 from core.engine.events import Event, RequestRefused, RunCancelled, RunPaused, RunResumed, decode, encode
-from core.store.home import private_directory, socket_address
+from core.store.home import private_directory
 from core.support.decodable import decodable
 from core.support.errors import Trouble
+from core.support.unix_sockets import socket_address
 
 MAX_LINE_BYTES = 64 * 1024 * 1024
 """Maximum length of a line in bytes; a stage with thousands of steps is one line."""

@@ -14,8 +14,9 @@ from typing import TYPE_CHECKING
 
 from core.simulator.lock import open_lock
 from core.simulator.messages import READY, control_socket, simulator_directory
-from core.store.home import home_directory, prepare, private_directory, socket_address
+from core.store.home import home_directory, prepare, private_directory
 from core.support.file_lock import try_lock
+from core.support.unix_sockets import socket_address
 
 if TYPE_CHECKING:
     from core.simulator.control import Control

@@ -24,9 +24,10 @@ from core.simulator.messages import (
     edition,
     simulator_directory,
 )
-from core.store.home import private_directory, socket_address
+from core.store.home import private_directory
 from core.support.errors import Refusal, Transient, Trouble
 from core.support.startup import module_command
+from core.support.unix_sockets import socket_address
 
 DAEMON_TIMEOUT = 20.0
 """Seconds that a daemon may take to start or to stop."""

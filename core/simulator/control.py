@@ -21,7 +21,7 @@ from core.simulator.errors import MachineError
 from core.simulator.faults import UnknownFault
 from core.simulator.messages import MAX_LINE_BYTES, Request, Response, SimulatorStatus, control_socket, edition
 from core.simulator.world import World
-from core.store.home import socket_address
+from core.support.unix_sockets import socket_address
 
 if TYPE_CHECKING:
     from core.simulator.load_generator import LoadGenerator

@@ -6,10 +6,8 @@ import errno
 import os
 import secrets
 import tempfile
-from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import suppress
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 import platformdirs
 
@@ -18,8 +16,6 @@ from core.support.errors import Refusal, Trouble
 DATABASE = "gondolier.db"
 IDENTITY = "identity"
 LOGIN = "login.json"
-
-_MAX_SOCKET_PATH = 103  # bytes that macOS allows for a socket's path, without the final NUL; Linux allows 107
 
 
 def home_directory() -> Path:
@@ -118,15 +114,3 @@ def _make_directory(path: Path, *, mode: int = 0o700, parents: bool = False) -> 
         path.mkdir(mode=mode, parents=parents, exist_ok=True)
     except FileExistsError:
         raise NotADirectoryError(errno.ENOTDIR, os.strerror(errno.ENOTDIR), str(path)) from None
-
-
-@contextmanager
-def socket_address(path: Path) -> Iterator[str]:
-    """A path that fits into a socket address; a long one is reached through a short symlink to its directory."""
-    if len(os.fsencode(path)) <= _MAX_SOCKET_PATH:
-        yield str(path)
-        return
-    with TemporaryDirectory(prefix="g-") as directory:
-        link = Path(directory, "d")
-        link.symlink_to(path.parent.absolute(), target_is_directory=True)
-        yield str(link / path.name)

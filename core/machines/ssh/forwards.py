@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import shutil
-import tempfile
 from collections.abc import Awaitable, Callable
 from contextlib import AbstractAsyncContextManager
 from pathlib import Path
 from typing import TYPE_CHECKING
+
+from core.support.unix_sockets import socket_directory
 
 if TYPE_CHECKING:
     from asyncssh import SSHClientConnection
@@ -63,5 +64,5 @@ class Forwards:
 
     def _private_directory(self) -> Path:
         if self._directory is None:
-            self._directory = Path(tempfile.mkdtemp(prefix="gondolier-"))
+            self._directory = socket_directory("9999.sock")
         return self._directory

@@ -6,7 +6,6 @@ import asyncio
 import itertools
 import re
 import shutil
-import tempfile
 import time
 from collections.abc import Callable, Iterator
 from contextlib import suppress
@@ -18,6 +17,7 @@ from core.simulator.gateway.statistics import Counter, Proxy, Server, answer_com
 from core.simulator.machine.program import Context, ProgramFailed, program
 from core.simulator.ports import Handler, Reader, Writer
 from core.support.listeners import open_listener
+from core.support.unix_sockets import socket_directory
 
 ADMIN = "/run/haproxy/admin.sock"
 """The path of the statistics socket."""
@@ -136,7 +136,7 @@ class Haproxy:
         return parse_configuration(text.decode())
 
     async def _open_admin(self) -> None:
-        self._folder = Path(tempfile.mkdtemp(prefix="gondolier-haproxy-"))
+        self._folder = socket_directory("admin.sock")
         self._admin = await open_listener(
             asyncio.start_unix_server(self._serve_statistics, self._folder / "admin.sock")
         )

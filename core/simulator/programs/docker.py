@@ -5,12 +5,12 @@ from __future__ import annotations
 import asyncio
 import json
 import shutil
-import tempfile
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from core.simulator.docker.settings import settings_error
 from core.simulator.machine.program import Context, ProgramFailed, program
+from core.support.unix_sockets import socket_directory
 
 if TYPE_CHECKING:
     from core.simulator.docker.engine import Engine
@@ -40,7 +40,7 @@ class Dockerd:
         engine = engine_of(self._machine)
         await engine.start_daemon(self._started_with.get("bip", ""))
         # Paths of sockets are limited in length, and the home's path may be too long.
-        self._folder = Path(tempfile.mkdtemp(prefix="gondolier-docker-"))
+        self._folder = socket_directory("docker.sock")
         self._server = Server(engine, self._folder / "docker.sock")
         await self._server.start()
         self._machine.files.write(SOCKET, b"", 0o660)

@@ -10,7 +10,7 @@ from pathlib import Path
 from core.engine.bus import Bus
 from core.engine.events import Event, RequestRefused, RunCancelled, StepStarted
 from core.engine.run_socket import MAX_LINE_BYTES, RunSocket, follow, request_cancel, socket_path
-from core.store.home import socket_address
+from core.support.unix_sockets import socket_address
 
 
 def started(number: int) -> StepStarted:
