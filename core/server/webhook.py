@@ -16,7 +16,7 @@ from core.server.chat_formats import body_for
 from core.server.service import Service
 from core.server.settings import Webhook, read_own_secret
 from core.support.errors import Refusal, Transient, Trouble
-from core.support.proxies import obey_no_proxy
+from core.support.proxies import with_netrc, with_proxy
 
 _TIMEOUT, _MAX_PAUSE = 10, 300
 
@@ -96,7 +96,7 @@ async def _post(webhook: Webhook, number: int, body: bytes) -> int:
         headers["Gondolier-Signature"] = f"sha256={digest}"
     async with (
         aiohttp.ClientSession(
-            timeout=aiohttp.ClientTimeout(total=_TIMEOUT), trust_env=True, middlewares=(obey_no_proxy,)
+            timeout=aiohttp.ClientTimeout(total=_TIMEOUT), middlewares=(with_proxy, with_netrc)
         ) as session,
         session.post(webhook.url, data=body, headers=headers, allow_redirects=False) as response,
     ):

@@ -1,11 +1,13 @@
-"""The proxy that the environment names for a URL, for every HTTP client.
+"""The proxy and the login that the environment names for a URL, for every HTTP client.
 
 Python ignores networks such as 10.0.0.0/8 in $NO_PROXY; kubectl honours them (golang.org/x/net/http/httpproxy).
 """
 
 from __future__ import annotations
 
+import asyncio
 import os
+from contextlib import suppress
 from ipaddress import IPv4Network, IPv6Network, ip_address, ip_network
 from typing import TYPE_CHECKING, Any
 from urllib.parse import urlsplit
@@ -53,8 +55,26 @@ class Proxies(ProxyHandler):
         return None if is_in_no_proxy_network(req.full_url) else super().proxy_open(req, proxy, type)
 
 
-async def obey_no_proxy(request: ClientRequest, send: ClientHandlerType) -> ClientResponse:
-    """A middleware for an aiohttp session with `trust_env`; it also sees each redirection."""
-    if is_in_no_proxy_network(str(request.url)):
-        request.update_proxy(None, None, None)
+async def with_proxy(request: ClientRequest, send: ClientHandlerType) -> ClientResponse:
+    """An aiohttp middleware that chooses the proxy, also for each redirection.
+
+    It replaces `trust_env`, which also sends the `default` password of ~/.netrc to every host, and fails a request that
+    has a token (aiohttp 3.14, `ClientSession._request`).
+    """
+    from aiohttp.helpers import get_env_proxy_for_url
+
+    if request.url.scheme in getproxies() and not is_in_no_proxy_network(str(request.url)):
+        # Raised for a host that is reached directly.
+        with suppress(LookupError):
+            request.update_proxy(*await asyncio.to_thread(get_env_proxy_for_url, request.url), None)
+    return await send(request)
+
+
+async def with_netrc(request: ClientRequest, send: ClientHandlerType) -> ClientResponse:
+    """An aiohttp middleware that gives a request without a login the one that ~/.netrc lists under its host's name."""
+    from aiohttp.helpers import basicauth_from_netrc, netrc_from_env
+
+    logins, host = await asyncio.to_thread(netrc_from_env), str(request.url.host)
+    if logins and host in logins.hosts and "Authorization" not in request.headers:
+        request.update_auth(basicauth_from_netrc(logins, host))
     return await send(request)

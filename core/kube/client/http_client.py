@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import ssl
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -14,7 +14,7 @@ from core.kube.client.lazy_imports import ensure_aiohttp
 from core.support.lazy_dataclasses import dataclass
 
 if TYPE_CHECKING:
-    from aiohttp import ClientSession, SocketFactoryType
+    from aiohttp import ClientMiddlewareType, ClientSession, SocketFactoryType
 
 _USER_AGENT = "gondolier"
 
@@ -54,13 +54,13 @@ async def open_client(
     """
     await ensure_aiohttp()
     # Only now that aiohttp has loaded urllib, for which the first paint must not wait.
-    from core.support.proxies import is_in_no_proxy_network, proxy_for
+    from core.support.proxies import is_in_no_proxy_network, proxy_for, with_proxy
 
     with client_settings(resolve_context(kubeconfig, name), name, file) as declared:
-        # aiohttp finds the proxy for each of several servers, but would then also send them a password from ~/.netrc.
         settings = replace(declared, proxy=declared.proxy or proxy_for(declared.host)) if file else declared
-        trust_env = file is None and not settings.proxy and not is_in_no_proxy_network(settings.host)
-        pool = _pool(settings, _tls_context(settings, strict=file is None), socket_factory, trust_env=trust_env)
+        # An environment's cluster may have several servers, so its proxy is chosen for each request.
+        middlewares = () if file or settings.proxy or is_in_no_proxy_network(settings.host) else (with_proxy,)
+        pool = _pool(settings, _tls_context(settings, strict=file is None), socket_factory, middlewares)
     options = {"proxy": None if _uses_socks(settings) else settings.proxy, "server_hostname": settings.server_name}
     return HttpClient(pool, settings.host, _fixed_headers(settings), _without_empty(options))
 
@@ -95,7 +95,10 @@ def _tls_context(settings: ClientSettings, *, strict: bool) -> ssl.SSLContext:
 
 
 def _pool(
-    settings: ClientSettings, tls: ssl.SSLContext, socket_factory: SocketFactoryType | None, *, trust_env: bool
+    settings: ClientSettings,
+    tls: ssl.SSLContext,
+    socket_factory: SocketFactoryType | None,
+    middlewares: Sequence[ClientMiddlewareType],
 ) -> ClientSession:
     from aiohttp import ClientSession, TCPConnector
 
@@ -108,7 +111,7 @@ def _pool(
         connector = ProxyConnector.from_url(str(settings.proxy), rdns=True, ssl=tls, **options)
         return ClientSession(connector=connector, read_bufsize=_READ_BUFFER_BYTES)
     return ClientSession(
-        connector=TCPConnector(ssl=tls, **options), trust_env=trust_env, read_bufsize=_READ_BUFFER_BYTES
+        connector=TCPConnector(ssl=tls, **options), middlewares=middlewares, read_bufsize=_READ_BUFFER_BYTES
     )
 
 

@@ -11,7 +11,7 @@ from urllib.parse import unquote, urlsplit
 from core.engine.metering import Meter
 from core.machines.artifacts.tokens import with_token
 from core.support.errors import Transient, Trouble
-from core.support.proxies import obey_no_proxy
+from core.support.proxies import with_netrc, with_proxy
 
 if TYPE_CHECKING:
     from aiohttp import ClientResponse, ClientSession
@@ -116,11 +116,10 @@ class Downloads:
             self._session = ClientSession(
                 timeout=timeout,
                 headers=headers,
-                trust_env=True,
                 auto_decompress=False,
                 # A redirect's signature may cover its literal query.
                 requote_redirect_url=False,
-                middlewares=(obey_no_proxy, with_token),
+                middlewares=(with_proxy, with_netrc, with_token),
             )
         return self._session
 

@@ -12,7 +12,7 @@ import msgspec
 
 from core.support.decodable import decodable
 from core.support.errors import Transient
-from core.support.proxies import obey_no_proxy
+from core.support.proxies import with_netrc, with_proxy
 
 if TYPE_CHECKING:
     from aiohttp import ClientHandlerType, ClientRequest, ClientResponse, ClientSession
@@ -40,7 +40,7 @@ async def with_token(request: ClientRequest, send: ClientHandlerType) -> ClientR
 async def _token(session: ClientSession, challenge: dict[str, str]) -> str:
     realm = challenge["realm"]
     query: dict[str, str] = {name: challenge[name] for name in ("service", "scope") if name in challenge}
-    async with session.get(realm, params=query, middlewares=(obey_no_proxy,)) as response:
+    async with session.get(realm, params=query, middlewares=(with_proxy, with_netrc)) as response:
         content = await response.read()
     try:
         grant = msgspec.json.decode(content, type=decodable(_Grant))

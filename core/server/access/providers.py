@@ -19,7 +19,7 @@ from core.server.access.claims import Claims, find_claim, has_overage
 from core.server.settings import Oidc, read_own_secret
 from core.store.home import expand_path
 from core.support.errors import Refusal, Unreachable
-from core.support.proxies import obey_no_proxy
+from core.support.proxies import with_netrc, with_proxy
 
 _TIMEOUT = 10
 
@@ -115,7 +115,7 @@ class Provider:
 
 def _session() -> aiohttp.ClientSession:
     headers, timeout = {"User-Agent": USER_AGENT, "Accept": "application/json"}, aiohttp.ClientTimeout(total=_TIMEOUT)
-    return aiohttp.ClientSession(headers=headers, timeout=timeout, trust_env=True, middlewares=(obey_no_proxy,))
+    return aiohttp.ClientSession(headers=headers, timeout=timeout, middlewares=(with_proxy, with_netrc))
 
 
 def _object(content: bytes) -> dict[str, Any]:

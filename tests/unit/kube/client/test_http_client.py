@@ -97,3 +97,14 @@ async def test_the_proxy_of_the_environment_is_used(config: dict[str, Any], monk
         monkeypatch.setenv("no_proxy", "example.org")
         assert await _get_pod(config, {}) is None
     assert hosts == ["127.0.0.1"]
+
+
+@pytest.mark.parametrize("token", [None, "token"])
+async def test_no_password_of_netrc_is_sent(
+    config: dict[str, Any], api: FakeApi, token: str | None, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "netrc").write_text("default login ada password hunter2\n")
+    monkeypatch.setenv("NETRC", str(tmp_path / "netrc"))
+    config["users"][0]["user"] |= {"token": token} if token else {}
+    assert await _get_pod(config, {}) is None
+    assert {headers.get("Authorization") for headers in api.headers} == {token and f"Bearer {token}"}
