@@ -74,7 +74,8 @@ class EnvironmentContext:
     that an upgrade takes first, empty for all. `rendered` has the objects of releases whose images must be known.
     `acts_on` is None in a deployment; any other run may change the applications of only this component, if any.
     `stand_ins` has, by cluster, a worker beyond the declared ones. With `keeps_versions`, no cluster gets newer
-    programs. `limit` may change the steps of a deployment.
+    programs. `limit` may change the steps of a deployment. `withdrawn` has, by machine, why a stored request to
+    replace it is given up.
     """
 
     def __init__(
@@ -109,6 +110,7 @@ class EnvironmentContext:
         self.only: frozenset[str] = frozenset()
         self.acts_on: str | None = None
         self.replacing: MachineRecord | None = None
+        self.withdrawn: dict[str, str] = {}
         self.stand_ins: dict[str, Node] = {}
         self.keeps_versions = False
         self.limit: Callable[[list[Step]], list[Step]] = list

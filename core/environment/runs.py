@@ -16,7 +16,14 @@ from core.environment.docker_hosts.actions import HOST_ACTIONS, act_on_host
 from core.environment.machine_ownership import adopt_encryption_keys
 from core.environment.plan.graph import deployment_graph
 from core.environment.plan.removal import destroy_graph
-from core.environment.plan.replacements import replacement_graph, replacement_groups
+from core.environment.plan.replacements import (
+    ReplacementGroup,
+    clear_withdrawn,
+    needs_api_first,
+    replacement_graph,
+    replacement_groups,
+    steps_up_to,
+)
 from core.environment.plan.stand_ins import find_stand_in, joining_steps, may_need_stand_in
 from core.environment.restricted_deployment import save_choice
 from core.model.document import dump
@@ -119,7 +126,7 @@ def failed_deployment(store: Store, declared: Environment, draft: Draft, trouble
 
 
 def _stages(context: EnvironmentContext) -> list[Stage]:
-    """One stage, or up to three for each group of replaced machines; the next group starts when all is healthy."""
+    """One stage, or up to four for each group of replaced machines; the next group starts when all is healthy."""
 
     async def add_stand_in(report: Report) -> Graph:
         await context.observe()
@@ -141,6 +148,7 @@ def _stages(context: EnvironmentContext) -> list[Stage]:
 
     async def deploy(report: Report) -> Graph:
         _report_simulated(context, report)
+        clear_withdrawn(context, report)
         context.stand_ins.clear()
         if context.only:
             chosen, rest = ", ".join(sorted(context.only)), f"`gondolier deploy {context.name}`"
@@ -151,10 +159,22 @@ def _stages(context: EnvironmentContext) -> list[Stage]:
 
     stages: list[Stage] = []
     for group in replacement_groups(context):
+        stages += [] if context.as_installed else [partial(_start_api, context, group)]
         stages += (
             [add_stand_in, remove_machines, deploy] if may_need_stand_in(context, group) else [remove_machines, deploy]
         )
     return stages or [deploy]
+
+
+async def _start_api(context: EnvironmentContext, group: ReplacementGroup, report: Report) -> Graph:
+    """Without this, a removal would wait for an API that only the deployment after it starts."""
+    cluster, nodes = context.clusters[group[0].name], group[1]
+    if not await needs_api_first(cluster, nodes):
+        return Graph.of(())
+    report(f"the API of {cluster.name} does not answer: it is started before a machine is replaced", "warning")
+    await context.observe()
+    await adopt_encryption_keys(context, report)
+    return steps_up_to(await deployment_graph(context), [cluster.id("access")])
 
 
 def scaling(context: EnvironmentContext, record: EnvironmentRecord, action: str) -> Run:

@@ -6,12 +6,14 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from core.cluster.context import ClusterContext, single_change
-from core.cluster.health.conditions import observe_cluster, recheck_conditions
+from core.cluster.health.conditions import ClusterObservation, observe_cluster, recheck_conditions
+from core.cluster.volumes.condition import TYPE as VOLUMES
 from core.cluster.waiting import wait_until_done
 from core.engine.step import Change, Report, Step
 from core.kube.objects.pod_progress import watching_pods
 from core.kube.operations.availability import controllers
 from core.kube.rows import PodRow
+from core.support.errors import Trouble
 
 
 def conditions_step(context: ClusterContext, requires: Sequence[str], *, new: bool) -> Step:
@@ -25,6 +27,12 @@ def _is_replica(pod: PodRow) -> bool:
     return any(controllers(pod))
 
 
+def _volume_problem(observed: ClusterObservation) -> str:
+    """No wait mends lost data, which a run that is no deployment may have left as it is."""
+    failing = {condition.type: condition.message for condition in observed.conditions if condition.status == "False"}
+    return failing.get(VOLUMES, "")
+
+
 @dataclass(slots=True)
 class _ConditionWait:
     """The step's probe and apply, and the result of the last probe."""
@@ -35,6 +43,7 @@ class _ConditionWait:
     warnings: tuple[str, ...] = ()
     warned: set[str] = field(default_factory=set)
     have_just_held: bool = False
+    volume_problem: str = ""
 
     async def probe(self) -> Sequence[Change]:
         if self.have_just_held:
@@ -43,12 +52,16 @@ class _ConditionWait:
             return []
         observed = await observe_cluster(self.context, deploying=True)
         self.missing, self.warnings = observed.missing(), observed.warnings
+        self.volume_problem = _volume_problem(observed) if self.context.as_installed else ""
         return self.missing or (single_change("wait", "Ready") if self.unannounced else [])
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         self.unannounced = False
         # Warnings may explain why the wait never ends.
         self._warn(report)
+        if self.volume_problem:
+            fix = f"`gondolier deploy {self.context.environment}`, then repeat this command"
+            raise Trouble(self.volume_problem, fix=fix)
         if self.missing:
             async with watching_pods(await self.context.api(), "kube-system", is_relevant=_is_replica):
                 await wait_until_done(self._pending, report)

@@ -10,6 +10,7 @@ from core.cluster.context import ClusterContext
 from core.cluster.nodes.spreading import spread_step
 from core.cluster.plan.addons import addon_steps, installed_addons
 from core.cluster.spec.versions import recorded_versions
+from core.cluster.updates.displaced import displaced_workloads
 from core.cluster.updates.draining import refuse_blocked_drains
 from core.cluster.updates.installed_versions import (
     has_new_versions,
@@ -94,7 +95,7 @@ async def _deployment_steps(context: EnvironmentContext, volumes: VolumeRestore 
 def _with_spreading(context: EnvironmentContext, steps: list[Step]) -> list[Step]:
     """It comes last, because every other step may move pods or wait for them."""
     everything = [step.id for step in steps]
-    existing = (cluster for cluster in context.clusters.values() if cluster.api_exists)
+    existing = (cluster for cluster in context.clusters.values() if cluster.api_exists or displaced_workloads(cluster))
     return [*steps, *(spread_step(cluster, everything, [cluster.id("conditions")]) for cluster in existing)]
 
 
@@ -152,6 +153,7 @@ async def planned_steps(
         return await plan(await deployment_graph(context))
     await context.observe()
     await preflight(context)
+    await refuse_replacements(context)
     groups = replacement_groups(context)
     stand_ins = [stand_in.planned_step() for group in groups if (stand_in := await find_stand_in(context, group))]
     removal = await plan(Graph.of([*stand_ins, *(await replacement_graph(context, groups)).steps]))

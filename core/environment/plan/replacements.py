@@ -11,9 +11,10 @@ from core.cluster.daemons.etcd import list_members
 from core.cluster.nodes.replacement import replacement_member_changes, replacement_steps
 from core.cluster.spec.layout import Node
 from core.cluster.spec.membership import Member, first_unsafe_change
-from core.engine.step import Graph
+from core.engine.step import Graph, Report
 from core.environment.context import EnvironmentContext
-from core.store.replacements import is_replacement_pending, pending_replacements
+from core.environment.steps.releases import ancestors_of
+from core.store.replacements import clear_replacement, is_replacement_pending, pending_replacements
 from core.support.errors import Refusal, Trouble
 
 ReplacementGroup = tuple[ClusterContext, tuple[Node, ...]]
@@ -44,7 +45,7 @@ def has_replacement_request(context: EnvironmentContext) -> bool:
 
 def _needs_replacement(context: EnvironmentContext, cluster: ClusterContext, node: Node) -> bool:
     record = context.store.machines.get(context.name, node.name)
-    if record is None or node.name not in context.machines:
+    if record is None or node.name not in context.machines or node.name in context.withdrawn:
         return False
     if context.as_installed:
         return context.as_installed.rebuild and node.name in context.former and node.name not in context.facts
@@ -68,10 +69,41 @@ async def replacement_graph(context: EnvironmentContext, groups: Sequence[Replac
     return Graph.of(steps)
 
 
+async def needs_api_first(cluster: ClusterContext, nodes: Sequence[Node]) -> bool:
+    """Whether the API, which the removal of these machines needs, is down, and could run on another one."""
+    others = {node.name for node in cluster.blueprint.layout.api_servers} - {node.name for node in nodes}
+    has_run = cluster.store.values.get(cluster.environment, cluster.name, ETCD_STARTED)
+    return bool(others and has_run) and not await cluster.listed("/api/v1/namespaces", "metadata.name=kube-system")
+
+
+def steps_up_to(graph: Graph, ids: Sequence[str]) -> Graph:
+    """The part of a deployment that these steps need, and the steps themselves."""
+    wanted = {*ids, *ancestors_of({step.id: step for step in graph.steps}, *ids)}
+    return Graph.of(step for step in graph.steps if step.id in wanted)
+
+
 async def refuse_replacements(context: EnvironmentContext) -> None:
-    """Raises `Refusal` if etcd needs a machine that is to be replaced, or does not answer."""
+    """Raises `Refusal` if etcd needs a machine that is to be replaced, or does not answer.
+
+    The request of an interrupted run is withdrawn instead: it would block the deployment that repairs etcd.
+    """
+    asked_now = context.former | ({context.replacing.name} if context.replacing else set())
     for cluster, nodes in replacement_groups(context):
-        await _members(cluster, nodes)
+        try:
+            await _members(cluster, nodes)
+        except Refusal as refusal:
+            if any(node.name in asked_now for node in nodes):
+                raise
+            context.withdrawn |= {node.name: refusal.what for node in nodes}
+
+
+def clear_withdrawn(context: EnvironmentContext, report: Report) -> None:
+    """Delete the withdrawn requests from the store, each with a warning."""
+    for record in context.store.machines.list(context.name):
+        if reason := context.withdrawn.pop(record.name, ""):
+            command = f"gondolier action {context.name}/{record.component}/{record.name} replace-node"
+            report(f"{reason}. The machine stays; after this run, repeat `{command}`", "warning")
+            clear_replacement(context.store, context.name, record.component, record.name)
 
 
 async def _members(cluster: ClusterContext, nodes: Sequence[Node]) -> Sequence[Member] | None:

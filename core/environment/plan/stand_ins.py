@@ -15,8 +15,7 @@ from core.cluster.spec.layout import Node
 from core.cluster.updates.node_update import is_ready
 from core.engine.step import Change, Graph, Report, Step
 from core.environment.context import EnvironmentContext
-from core.environment.plan.replacements import ReplacementGroup
-from core.environment.steps.releases import ancestors_of
+from core.environment.plan.replacements import ReplacementGroup, steps_up_to
 
 _SUFFIX, _LONGEST_NAME = "-temp", 63
 
@@ -88,7 +87,4 @@ async def _obstacle(context: EnvironmentContext, cluster: ClusterContext, replac
 
 def joining_steps(graph: Graph, node: Node) -> Graph:
     """The part of a deployment that brings one machine into service."""
-    by_id = {step.id: step for step in graph.steps}
-    own = [step.id for step in graph.steps if step.target == node.name]
-    wanted = {*own, *ancestors_of(by_id, *own)}
-    return Graph.of(step for step in graph.steps if step.id in wanted)
+    return steps_up_to(graph, [step.id for step in graph.steps if step.target == node.name])

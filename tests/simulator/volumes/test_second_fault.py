@@ -1,0 +1,69 @@
+"""A run is killed, and more goes wrong before the next one. The tests build on each other."""
+
+from __future__ import annotations
+
+import pytest
+
+from core.cluster.volumes.binding import withdraw
+from core.cluster.volumes.local import local_volumes
+from core.support.errors import Unreachable
+from tests.simulator.crash.lab import CrashLab
+from tests.simulator.crash.points import Point
+from tests.simulator.lab import Lines
+from tests.simulator.volumes.container_shell import in_pod, observed
+from tests.simulator.volumes.test_killed import DOCUMENT, _deploy, _node, crashing
+
+__all__ = ["DOCUMENT", "crashing"]
+
+pytestmark = pytest.mark.timeout(240)
+
+
+async def _ids(lab: CrashLab) -> dict[str, str]:
+    return {machine.name: machine.id for machine in await lab.seen()}
+
+
+async def _new_since(lab: CrashLab, before: dict[str, str]) -> set[str]:
+    return {name for name, _ in (await _ids(lab)).items() - before.items()}
+
+
+async def _stop_api(lab: CrashLab) -> None:
+    async with observed(lab) as context:
+        await context.run_on("kube-1", "systemctl stop kube-apiserver.service")
+
+
+@pytest.mark.parametrize(("phase", "is_voter"), [("move-data", True), ("delete-node", False)])
+async def test_the_control_plane_fails_during_a_replacement(crashing: CrashLab, phase: str, is_voter: bool) -> None:
+    """A machine that etcd needs stays; otherwise its removal goes on, for which the API is started first."""
+    node, before = await _node(crashing), await _ids(crashing)
+    await in_pod(crashing, "id=db", f"echo {phase} > /ledger/f")
+    await crashing.killed(f"{node}/replace-node", Point(f"alpha/{node}/{phase}", "inside", 1))
+    await (crashing.inject("machine-vanished", "kube-1") if is_voter else _stop_api(crashing))
+    assert await crashing.plan()
+    await _deploy(crashing, None)
+    assert any(f"lab/alpha/{node} replace-node`" in text for text in crashing.report.texts) == is_voter
+    assert await _new_since(crashing, before) == {"kube-1" if is_voter else node}
+    assert await in_pod(crashing, "id=db", "cat /ledger/f") == f"{phase}\n"
+
+
+@pytest.mark.long
+async def test_a_dead_worker_is_replaced_while_the_api_is_down(crashing: CrashLab) -> None:
+    (node,), before = {"kube-2", "kube-3"} - {await _node(crashing)}, await _ids(crashing)
+    await _stop_api(crashing)
+    async with observed(crashing) as context:
+        with pytest.raises(Unreachable):
+            await context.run_on(node, "systemctl poweroff; sleep 600")
+    assert (await crashing.act(f"alpha/{node}", "replace-node")).good, crashing.report.texts
+    assert await _new_since(crashing, before) == {node}
+
+
+async def test_a_rotation_does_not_wait_for_a_volume_that_it_leaves_to_a_deployment(crashing: CrashLab) -> None:
+    async with observed(crashing) as context:
+        # As after a run that was killed while it gave a lost volume an empty directory.
+        volume, _ = await local_volumes(api := await context.api("alpha")())
+        await withdraw(api, volume)
+        await context.run_on(volume.node, f"rm -rf {volume.directory}")
+    outcome = await crashing.backend.maintenance.rotate("lab", "", "encryption-key", Lines())
+    assert not outcome.good
+    assert volume.title in outcome.message and "`gondolier deploy lab`, then repeat" in outcome.message
+    assert (await crashing.deploy()).good, crashing.report.texts
+    assert (await crashing.backend.maintenance.rotate("lab", "", "encryption-key", Lines())).good
