@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterable
 
 from core.api.live.selectors import parse_selector, selects
 from core.cluster.context import ClusterContext, single_change
+from core.cluster.etcd.restore_request import pending_restore
 from core.cluster.spec.layout import Node
 from core.cluster.updates.displaced import note_displaced
 from core.engine.step import Change, Loss, Report, Step
@@ -93,6 +94,7 @@ def drain_seconds(context: ClusterContext) -> float:
 async def drain_node(context: ClusterContext, node: Node, report: Report, spared: Collection[str] = ()) -> None:
     """Drain a node as the document says, but for the `spared` pods; the plan lists what emptyDir volumes lose."""
     api, options = await context.api(), context.blueprint.cluster.updates.drain
+    await _start_kubelet(context, node, report)
     note_displaced(context, (await pods_repelled(context, node, None)).moved)
     await drain(
         api,
@@ -105,6 +107,18 @@ async def drain_node(context: ClusterContext, node: Node, report: Report, spared
         forcing=_FORCE_HINT,
         spared=spared,
     )
+
+
+async def _start_kubelet(context: ClusterContext, node: Node, report: Report) -> None:
+    """Only its kubelet ends an evicted pod. A restore decides by itself when kubelets may run again."""
+    if not context.is_reachable(node) or pending_restore(context):
+        return
+    connection = await context.connect(node)
+    if (await connection.run("systemctl is-active kubelet.service", check=False)).status:
+        # A forced drain does without it.
+        failed = (await connection.run("systemctl start kubelet.service", check=False)).status
+        outcome = "does not start" if failed else "was started"
+        report(f"the drain needs the stopped kubelet of {node.name}, which {outcome}", "warning")
 
 
 async def pods_to_move(context: ClusterContext, node: Node, live: Object) -> NodePods:

@@ -1,8 +1,9 @@
-"""A run is killed, and more goes wrong before the next one. The tests build on each other."""
+"""A run meets a fault that only a later step, or a later run, would repair. The tests build on each other."""
 
 from __future__ import annotations
 
 import pytest
+import yaml
 
 from core.cluster.volumes.binding import withdraw
 from core.cluster.volumes.local import local_volumes
@@ -26,9 +27,9 @@ async def _new_since(lab: CrashLab, before: dict[str, str]) -> set[str]:
     return {name for name, _ in (await _ids(lab)).items() - before.items()}
 
 
-async def _stop_api(lab: CrashLab) -> None:
+async def _stop(lab: CrashLab, node: str, service: str) -> None:
     async with observed(lab) as context:
-        await context.run_on("kube-1", "systemctl stop kube-apiserver.service")
+        await context.run_on(node, f"systemctl stop {service}.service")
 
 
 @pytest.mark.parametrize(("phase", "is_voter"), [("move-data", True), ("delete-node", False)])
@@ -37,7 +38,7 @@ async def test_the_control_plane_fails_during_a_replacement(crashing: CrashLab, 
     node, before = await _node(crashing), await _ids(crashing)
     await in_pod(crashing, "id=db", f"echo {phase} > /ledger/f")
     await crashing.killed(f"{node}/replace-node", Point(f"alpha/{node}/{phase}", "inside", 1))
-    await (crashing.inject("machine-vanished", "kube-1") if is_voter else _stop_api(crashing))
+    await (crashing.inject("machine-vanished", "kube-1") if is_voter else _stop(crashing, "kube-1", "kube-apiserver"))
     assert await crashing.plan()
     await _deploy(crashing, None)
     assert any(f"lab/alpha/{node} replace-node`" in text for text in crashing.report.texts) == is_voter
@@ -48,7 +49,7 @@ async def test_the_control_plane_fails_during_a_replacement(crashing: CrashLab, 
 @pytest.mark.long
 async def test_a_dead_worker_is_replaced_while_the_api_is_down(crashing: CrashLab) -> None:
     (node,), before = {"kube-2", "kube-3"} - {await _node(crashing)}, await _ids(crashing)
-    await _stop_api(crashing)
+    await _stop(crashing, "kube-1", "kube-apiserver")
     async with observed(crashing) as context:
         with pytest.raises(Unreachable):
             await context.run_on(node, "systemctl poweroff; sleep 600")
@@ -67,3 +68,13 @@ async def test_a_rotation_does_not_wait_for_a_volume_that_it_leaves_to_a_deploym
     assert volume.title in outcome.message and "`gondolier deploy lab`, then repeat" in outcome.message
     assert (await crashing.deploy()).good, crashing.report.texts
     assert (await crashing.backend.maintenance.rotate("lab", "", "encryption-key", Lines())).good
+
+
+@pytest.mark.parametrize("change", ["upgrade", pytest.param("remove-node", marks=pytest.mark.long)])
+async def test_a_drain_starts_a_stopped_kubelet(crashing: CrashLab, change: str) -> None:
+    await _stop(crashing, node := await _node(crashing), "kubelet")
+    newer = yaml.safe_load(DOCUMENT)
+    newer["components"][0]["version"] = "1.37"
+    run = crashing.deploy(yaml.safe_dump(newer)) if change == "upgrade" else crashing.act(f"alpha/{node}", change)
+    assert (await run).good, crashing.report.texts
+    assert f"the drain needs the stopped kubelet of {node}, which was started" in crashing.report.texts
