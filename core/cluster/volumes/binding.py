@@ -44,7 +44,19 @@ async def bind(api: Cluster, volume: LocalVolume, node: str) -> None:
     manifest["spec"] |= {"nodeAffinity": node_affinity(node)}
     await api.create(VOLUMES, manifest)
     await _select_node(api, volume, node)
+    await delete_note(api, volume)
+
+
+async def delete_note(api: Cluster, volume: LocalVolume) -> None:
+    """Delete the ConfigMap of a withdrawn volume, if there is one."""
     await api.delete(f"{NOTES}/{_note_name(volume)}")
+
+
+async def is_unwanted(api: Cluster, volume: LocalVolume) -> bool:
+    """Whether its claim is gone, and its policy is to delete the data then."""
+    if not volume.claim or volume.manifest["spec"].get("persistentVolumeReclaimPolicy") != "Delete":
+        return False
+    return await api.get(paths.item("v1", "persistentvolumeclaims", *volume.claim.split("/"))) is None
 
 
 async def consumers_of(api: Cluster, volume: LocalVolume, *, exclude: str = "") -> list[Object]:

@@ -119,7 +119,33 @@ async def pods_with_data(context: ClusterContext, node: str) -> set[str]:
 async def move_volumes(
     context: ClusterContext, survey: Survey, move: VolumeMove, report: Report, evict: Evict | None = None
 ) -> None:
-    """Move the volumes. After an error, one that has not arrived is bound to its machine again."""
+    """Move the volumes. Raises `Transient` if the deletion of a claim has disturbed that: the others can still move."""
+    try:
+        await _move_all(context, survey, move, report, evict)
+    except Transient:
+        raise
+    except Trouble as trouble:
+        api = await context.api()
+        deleted = [volume for volume in move.volumes if await binding.is_unwanted(api, volume)]
+        for volume in deleted:
+            await _forget(context, volume, move)
+        if deleted:
+            raise Transient(f"{deleted[0].title} was deleted during its move") from trouble
+        raise
+
+
+async def _forget(context: ClusterContext, volume: LocalVolume, move: VolumeMove) -> None:
+    """Delete what a move has made for a volume whose data its provisioner deletes."""
+    target = await _connect(context, move.target)
+    await abandon_early_copy(target, volume.directory)
+    await directory_trees.discard_incoming(target, volume.directory)
+    await binding.delete_note(await context.api(), volume)
+
+
+async def _move_all(
+    context: ClusterContext, survey: Survey, move: VolumeMove, report: Report, evict: Evict | None
+) -> None:
+    """After an error, a volume that has not arrived is bound to its machine again."""
     for volume in move.volumes:
         await abandon_early_copies(context, survey, volume)
     is_probed = not move.parked and await has_probed_pod(await context.api(), move.volumes[-1])
