@@ -74,8 +74,7 @@ class EnvironmentContext:
     that an upgrade takes first, empty for all. `rendered` has the objects of releases whose images must be known.
     `acts_on` is None in a deployment; any other run may change the applications of only this component, if any.
     `stand_ins` has, by cluster, a worker beyond the declared ones. With `keeps_versions`, no cluster gets newer
-    programs. `limit` may change the steps of a deployment. `withdrawn` has, by machine, why a stored request to
-    replace it is given up.
+    programs. `limit` may change the steps of a deployment. `withdrawn` says, by machine, why it is not replaced.
     """
 
     def __init__(
