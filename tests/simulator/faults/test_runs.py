@@ -38,8 +38,13 @@ asyncio.run(main())
 """What the console does if it is left at once. `tests/pythons` runs it too: 3.12 changed how asyncio ends children."""
 
 
+async def _hold_runs(lab: AdminLab) -> None:
+    """No run ends until the fault is cleared; on merely slow machines, one could end before a busy test looks."""
+    await lab.inject("api-away")
+
+
 async def test_a_second_run_is_refused_with_the_first_ones_process(lab: AdminLab) -> None:
-    await lab.inject("slow-machine", parameters={"latency_ms": 20})
+    await _hold_runs(lab)
     first = Home(lab.home).start("deploy", "lab")
     assert first.stdout is not None
     assert "deploy started" in await asyncio.to_thread(first.stdout.readline)
@@ -75,7 +80,7 @@ def _interrupted(run: subprocess.Popen[str]) -> str:
 
 
 async def test_a_run_of_the_console_goes_on_without_it_and_is_followed_from_elsewhere(lab: AdminLab) -> None:
-    await lab.inject("slow-machine", parameters={"latency_ms": 10})
+    await _hold_runs(lab)
     console = [sys.executable, "-c", START_A_RUN_AND_EXIT, str(lab.home)]
     await asyncio.to_thread(subprocess.run, console, env=Home(lab.home).environ, check=True)
     with Store(lab.home) as store:
