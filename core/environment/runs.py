@@ -167,7 +167,7 @@ def _stages(context: EnvironmentContext) -> list[Stage]:
 
 
 async def _start_api(context: EnvironmentContext, group: ReplacementGroup, report: Report) -> Graph:
-    """Without this, a removal would wait for an API that only the deployment after it starts."""
+    """The steps that start the API if it is down, as the removal of a machine needs it."""
     cluster, nodes = context.clusters[group[0].name], group[1]
     if not await needs_api_first(cluster, nodes):
         return Graph.of(())

@@ -28,7 +28,7 @@ def _is_replica(pod: PodRow) -> bool:
 
 
 def _volume_problem(observed: ClusterObservation) -> str:
-    """No wait mends lost data, which a run that is no deployment may have left as it is."""
+    """Why the volumes are not intact, or ""; only a deployment changes that, so waiting is useless."""
     failing = {condition.type: condition.message for condition in observed.conditions if condition.status == "False"}
     return failing.get(VOLUMES, "")
 
