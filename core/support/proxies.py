@@ -14,7 +14,7 @@ from urllib.parse import urlsplit
 from urllib.request import ProxyHandler, Request, getproxies, proxy_bypass
 
 if TYPE_CHECKING:
-    from aiohttp import ClientHandlerType, ClientRequest, ClientResponse
+    from aiohttp import BasicAuth, ClientHandlerType, ClientRequest, ClientResponse
 
 
 def proxy_for(url: str) -> str | None:
@@ -72,9 +72,14 @@ async def with_proxy(request: ClientRequest, send: ClientHandlerType) -> ClientR
 
 async def with_netrc(request: ClientRequest, send: ClientHandlerType) -> ClientResponse:
     """An aiohttp middleware that gives a request without a login the one that ~/.netrc lists under its host's name."""
+    if "Authorization" not in request.headers and (login := await asyncio.to_thread(netrc_login, str(request.url))):
+        request.update_auth(login)
+    return await send(request)
+
+
+def netrc_login(url: str) -> BasicAuth | None:
+    """The login that ~/.netrc lists under the name of the URL's host; never the `default` one."""
     from aiohttp.helpers import basicauth_from_netrc, netrc_from_env
 
-    logins, host = await asyncio.to_thread(netrc_from_env), str(request.url.host)
-    if logins and host in logins.hosts and "Authorization" not in request.headers:
-        request.update_auth(basicauth_from_netrc(logins, host))
-    return await send(request)
+    logins, host = netrc_from_env(), urlsplit(url).hostname or ""
+    return basicauth_from_netrc(logins, host) if logins and host in logins.hosts else None

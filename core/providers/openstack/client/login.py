@@ -7,8 +7,11 @@ from typing import Any
 
 from openstack.config.cloud_region import CloudRegion
 from openstack.connection import Connection
+from requests import PreparedRequest
+from requests.utils import get_netrc_auth
 
 from core.providers.openstack.client.configuration import read_cloud
+from core.support.proxies import netrc_login
 
 _TIMEOUT = 60
 """Seconds that one request may take."""
@@ -38,7 +41,9 @@ class CloudLogin:
         with self._lock:
             if self._settings is None:
                 self._settings = read_cloud(self.cloud, self._region, self._project, self._timeout)
-        return Connection(config=self._sharing(self._settings))
+        connection = Connection(config=self._sharing(self._settings))
+        connection.session.session.auth = _with_netrc
+        return connection
 
     def _sharing(self, settings: CloudRegion) -> CloudRegion:
         return CloudRegion(
@@ -50,3 +55,17 @@ class CloudLogin:
             app_name="gondolier",
             discovery_cache=self._discovered,
         )
+
+
+def _with_netrc(request: PreparedRequest) -> PreparedRequest:
+    """Give a request without a login the one that ~/.netrc lists under its host's name, else the one in its URL.
+
+    A session without an `auth` also sends the `default` password, even in place of an OpenID Connect token
+    (requests 2.34, `Session.prepare_request`).
+    """
+    if "Authorization" not in request.headers:
+        url = str(request.url)
+        # Asking requests first saves the import of aiohttp where no entry applies.
+        login = get_netrc_auth(url) and netrc_login(url)
+        request.prepare_auth((login.login, login.password) if login else None)
+    return request
