@@ -135,6 +135,7 @@ async def pods_repelled(context: ClusterContext, node: Node, taint: str | None) 
 async def evict(context: ClusterContext, node: Node, node_pods: NodePods, report: Report) -> None:
     """Evict only these pods as a drain does, without a cordon."""
     await _refuse_blocked(context, node, node_pods)
+    await _start_kubelet(context, node, report)
     note_displaced(context, node_pods.moved)
     api, options = await context.api(), context.blueprint.cluster.updates.drain
     await evict_pods(

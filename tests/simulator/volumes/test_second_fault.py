@@ -47,6 +47,19 @@ async def test_the_control_plane_fails_during_a_replacement(crashing: CrashLab, 
 
 
 @pytest.mark.long
+async def test_a_resumed_move_starts_a_stopped_kubelet(crashing: CrashLab) -> None:
+    """The drain has finished, and has spared the pod with the data."""
+    node = await _node(crashing)
+    await in_pod(crashing, "id=db", "echo resumed > /ledger/f")
+    await crashing.killed(f"{node}/remove-node", Point(f"alpha/{node}/move-data", "intended"))
+    await _stop(crashing, node, "kubelet")
+    await _deploy(crashing, None)
+    assert node not in await _ids(crashing)
+    assert await in_pod(crashing, "id=db", "cat /ledger/f") == "resumed\n"
+    await _deploy(crashing, DOCUMENT)
+
+
+@pytest.mark.long
 async def test_a_dead_worker_is_replaced_while_the_api_is_down(crashing: CrashLab) -> None:
     (node,), before = {"kube-2", "kube-3"} - {await _node(crashing)}, await _ids(crashing)
     await _stop(crashing, "kube-1", "kube-apiserver")
