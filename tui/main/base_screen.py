@@ -104,9 +104,13 @@ class BaseScreen(HoldableScreen, UniformContainer, inherit_bindings=False):
         return True
 
     async def show_run(self, environment: str) -> None:
-        """Follow the run of an environment, even if something else was selected meanwhile."""
+        """Follow the run of an environment, even if something else was selected meanwhile, unless a prompt is open."""
         # Advice from before the run is out of date.
         self.query_one(NoticeLine).dismiss()
+        # If the prompt lost the focus, the next letters would start actions.
+        if self.focused in self.query("PromptLine"):
+            self.show_notice(Notice(f"{environment}: the Deployment tab shows its run", "ready"))
+            return
         self.select_environment(environment)
         await self.show_tab("deployment")
 

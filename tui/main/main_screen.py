@@ -259,6 +259,7 @@ class MainScreen(BaseScreen, inherit_bindings=False):
         self.prompt.keep_view(event.command)
 
     def on_descendant_focus(self) -> None:
+        self.panes.keep_focus_visible()
         self.offers_changed()
 
     @on(EnvironmentTree.LineToggled)

@@ -43,6 +43,14 @@ class PaneLayout:
         """Show the tree if only one pane fits."""
         self._show_one("-tree" if self._screen.has_class("-maximized") else "")
 
+    def keep_focus_visible(self) -> None:
+        """Focus the open tab if it has hidden the focused widget, to which a prompt may have returned."""
+        screen, pane = self._screen, self._screen.query_one(Pane)
+        covers_tree = (self._single or self.hides_tree) and screen.has_class("-pane") and not screen.has_class("-tree")
+        in_other_tab = pane.has_focus_within and not pane.content.has_focus_within
+        if in_other_tab or (covers_tree and isinstance(screen.focused, EnvironmentTree)):
+            pane.focus_content()
+
     def switch(self) -> None:
         """Focus the other pane."""
         if self._screen.query_one(EnvironmentTree).has_focus:
