@@ -108,7 +108,7 @@ class BaseScreen(HoldableScreen, UniformContainer, inherit_bindings=False):
         # Advice from before the run is out of date.
         self.query_one(NoticeLine).dismiss()
         # If the prompt lost the focus, the next letters would start actions.
-        if self.focused in self.query("PromptLine"):
+        if any(prompt is self.focused for prompt in self.query("PromptLine")):
             self.show_notice(Notice(f"{environment}: the Deployment tab shows its run", "ready"))
             return
         self.select_environment(environment)
