@@ -25,7 +25,7 @@ from tui.state.shared import SharedState, describe_error
 from tui.state.start_options import StartOptions
 from tui.terminal.copying import CopyingApp
 from tui.terminal.driver import BlockingDriver
-from tui.textual_internals import bindings_in
+from tui.textual_internals import bindings_in, start_timer
 from tui.themes.colourless import Colourless
 from tui.themes.preferences import config_file, read_preferences, themes_directory
 from tui.themes.stylesheet import QuickStylesheet
@@ -62,6 +62,9 @@ class GondolierApp(CopyingApp, inherit_bindings=False):
         Binding("ctrl+q", "leave", "Quit", id="app.quit", priority=True, show=False),
         Binding("ctrl+z", "suspend_process", "Suspend the console", id="app.suspend", priority=True),
     ]
+
+    # After one lost timer, Textual would ignore every further resize (`App._on_resize`).
+    set_timer = start_timer
 
     def __init__(
         self,

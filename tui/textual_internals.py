@@ -20,6 +20,7 @@ from textual.drivers.linux_driver import LinuxDriver
 from textual.message import Message
 from textual.screen import Screen
 from textual.strip import Strip
+from textual.timer import Timer, TimerCallback
 from textual.widget import Widget
 
 from core.support.cleaning import clean_line
@@ -82,6 +83,21 @@ class HoldableScreen(Screen[None], inherit_bindings=False):
         # The compositor keeps their regions for the next frame.
         self._compositor.update_widgets(self._dirty_widgets)
         self._dirty_widgets.clear()
+
+
+# Timers
+
+
+def start_timer(
+    node: DOMNode, delay: float, callback: TimerCallback | None = None, *, name: str | None = None, pause: bool = False
+) -> Timer:
+    """Like `set_timer`, whose timer never fires if the delay passes while it starts (Textual 8.2, `Timer._run`)."""
+    # Paused, because from Python 3.12 on Textual starts tasks eagerly.
+    timer = DOMNode.set_timer(node, delay, callback, name=name, pause=True)
+    timer._skip = False
+    if not pause:
+        timer.resume()
+    return timer
 
 
 # Crashes

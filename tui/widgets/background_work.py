@@ -10,6 +10,7 @@ from textual.css.query import NoMatches
 from textual.dom import DOMNode
 from textual.worker import Worker, get_current_worker
 
+from tui.textual_internals import start_timer
 from tui.widgets.key_strip import KeyStrip
 from tui.widgets.messages import Notice, ViewOpening
 
@@ -67,7 +68,7 @@ def repeat(node: DOMNode, seconds: float, show: Callable[[], object]) -> None:
 
 def run_later(node: DOMNode, seconds: float, show: Callable[[], object]) -> None:
     """Call `show` once after this delay, if the node still exists."""
-    node.set_timer(seconds, _guard(node, show))
+    start_timer(node, seconds, _guard(node, show))
 
 
 def _guard(node: DOMNode, show: Callable[[], object]) -> Callable[[], None]:

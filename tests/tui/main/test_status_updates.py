@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import sys
+import time
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 
@@ -22,6 +25,27 @@ async def test_a_change_is_shown_and_the_cursor_stays_on_its_line(console: Open,
         fake.queue("lab").put_nowait(lab(workers=4))
         await driven.until(lambda: "workers 4/4" in driven.tree)
         assert driven.is_selected(("lab", "alpha", "gateways"))
+
+
+@pytest.mark.parametrize("change", ["status", "size"])
+async def test_a_timer_that_starts_late_still_fires(
+    console: Open, fake: FakeBackend, monkeypatch: pytest.MonkeyPatch, change: str
+) -> None:
+    """Between two looks of a timer at the clock, another thread or process has the processor for a second."""
+
+    def get_time() -> float:
+        timer = sys._getframe(1).f_locals
+        return time.perf_counter() + (timer["_repeat"] == 0 and "start" in timer)
+
+    async with console() as driven:
+        await driven.select("lab", "alpha", "gateways")
+        monkeypatch.setattr("textual.timer._time", SimpleNamespace(get_time=get_time))
+        if change == "status":
+            fake.queue("lab").put_nowait(lab(workers=4))
+            await driven.until(lambda: "workers 4/4" in driven.tree)
+        else:
+            await driven.resize(80, 24)
+            assert driven.main.has_class("-narrow")
 
 
 async def test_the_cursor_moves_to_the_parent_when_its_line_is_removed(console: Open, fake: FakeBackend) -> None:
