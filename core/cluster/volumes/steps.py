@@ -19,6 +19,7 @@ from core.cluster.volumes.local import PARKED, LocalVolume, local_volumes
 from core.cluster.volumes.placement import read_placement
 from core.engine.step import Change, Loss, Report, Step
 from core.machines.directory_trees import TREE_TIMEOUT
+from core.support.errors import Trouble
 
 BIND, LOSE, UNPARK = "volumes", "lost-data", "unpark"
 _TITLES = {BIND: "bind volumes to their data", LOSE: "replace lost volumes", UNPARK: "move parked volumes"}
@@ -34,12 +35,14 @@ class DeploymentFacts:
 
     `manifests` are the ids of the steps that apply raw objects, `waiting` of those that wait for pods with claims.
     `replaced` are machines that a plan assumes to be gone: the steps that replace them handle their volumes.
+    A run that `leaves_losses` to a deployment only warns of them.
     """
 
     manifests: Collection[str]
     waiting: Collection[str]
     replaced: Collection[str]
     restoring: bool
+    leaves_losses: bool
 
 
 def with_cluster_volumes(context: ClusterContext, deployment: DeploymentFacts, steps: Sequence[Step]) -> list[Step]:
@@ -52,6 +55,9 @@ def with_cluster_volumes(context: ClusterContext, deployment: DeploymentFacts, s
     ]
     guarded = {*_ids(context, "kubelet", _starting(context)), *_ids(context, "drain", layout.leaving)}
     after = _order(context, deployment)
+    if deployment.leaves_losses:
+        kubelets = _ids(context, "kubelet", layout.nodes)
+        steps = [lost.guarding(step) if step.id in kubelets else step for step in steps]
     return [
         replace(
             step,
@@ -152,6 +158,19 @@ class _ReplaceLost:
             self.reported.add(volume.name)
         await moving.start_empty(self.context, survey, [volume for volume in lost if volume.movable], (), report)
 
+    def guarding(self, kubelet: Step) -> Step:
+        """Make a kubelet's step fail on a new machine with lost volumes: empty directories would pass for data."""
+
+        async def apply(changes: Sequence[Change], report: Report) -> None:
+            if not await self._has_kubelet(node := self.context.blueprint.layout.node(kubelet.target)):
+                lost = await self._lost(await survey_volumes(self.context))
+                if titles := ", ".join(volume.title for volume in lost if volume.node == node.name):
+                    fix = f"`gondolier deploy {self.context.environment}`, then repeat this command"
+                    raise Trouble(f"this new machine lacks the data of {titles}", where=node.name, fix=fix)
+            await kubelet.apply(changes, report)
+
+        return replace(kubelet, apply=apply)
+
     async def _lost(self, survey: Survey) -> list[LocalVolume]:
         leaving = (node.name for node in self.context.blueprint.layout.leaving)
         elsewhere = {*leaving, *self.deployment.replaced, *survey.unreachable}
@@ -174,7 +193,10 @@ class _ReplaceLost:
         node = next((node for node in self.context.blueprint.layout.nodes if node.name == name), None)
         if node is None or name not in survey.trees:
             return node is not None
-        return await (await self.context.connect(node)).read(_KUBELET_UNIT) is None
+        return not await self._has_kubelet(node)
+
+    async def _has_kubelet(self, node: Node) -> bool:
+        return await (await self.context.connect(node)).read(_KUBELET_UNIT) is not None
 
 
 def _is_created_by_kubelet(survey: Survey, volume: LocalVolume) -> bool:

@@ -83,6 +83,18 @@ async def test_a_rotation_does_not_wait_for_a_volume_that_it_leaves_to_a_deploym
     assert (await crashing.backend.maintenance.rotate("lab", "", "encryption-key", Lines())).good
 
 
+async def test_a_rotation_does_not_hide_a_loss_behind_empty_directories(crashing: CrashLab) -> None:
+    """A killed deployment has replaced the machine, but has not reported its volumes."""
+    await crashing.inject("machine-vanished", node := await _node(crashing))
+    await crashing.killed("deploy", Point("alpha/lost-data", "intended"))
+    outcome = await crashing.backend.maintenance.rotate("lab", "", "encryption-key", Lines())
+    assert not outcome.good
+    assert f"{node}: this new machine lacks the data of claim default/" in outcome.message
+    assert (await crashing.deploy()).good, crashing.report.texts
+    assert any("lost for good: alpha/default/ledger" in text for text in crashing.report.texts)
+    assert (await crashing.backend.maintenance.rotate("lab", "", "encryption-key", Lines())).good
+
+
 @pytest.mark.parametrize("change", ["upgrade", pytest.param("remove-node", marks=pytest.mark.long)])
 async def test_a_drain_starts_a_stopped_kubelet(crashing: CrashLab, change: str) -> None:
     await _stop(crashing, node := await _node(crashing), "kubelet")
