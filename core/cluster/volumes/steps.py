@@ -35,14 +35,12 @@ class DeploymentFacts:
 
     `manifests` are the ids of the steps that apply raw objects, `waiting` of those that wait for pods with claims.
     `replaced` are machines that a plan assumes to be gone: the steps that replace them handle their volumes.
-    A run that `leaves_losses` to a deployment only warns of them.
     """
 
     manifests: Collection[str]
     waiting: Collection[str]
     replaced: Collection[str]
     restoring: bool
-    leaves_losses: bool
 
 
 def with_cluster_volumes(context: ClusterContext, deployment: DeploymentFacts, steps: Sequence[Step]) -> list[Step]:
@@ -55,9 +53,8 @@ def with_cluster_volumes(context: ClusterContext, deployment: DeploymentFacts, s
     ]
     guarded = {*_ids(context, "kubelet", _starting(context)), *_ids(context, "drain", layout.leaving)}
     after = _order(context, deployment)
-    if deployment.leaves_losses:
-        kubelets = _ids(context, "kubelet", layout.nodes)
-        steps = [lost.guarding(step) if step.id in kubelets else step for step in steps]
+    kubelets = _ids(context, "kubelet", layout.nodes)
+    steps = [lost.guarding(step) if step.id in kubelets else step for step in steps]
     return [
         replace(
             step,
@@ -134,16 +131,21 @@ class _Rebind:
 
 @dataclass(frozen=True, slots=True)
 class _ReplaceLost:
-    """Reports the volumes whose data is on no machine; `reported` are those that Gondolier cannot recreate."""
+    """Reports the volumes whose data is on no machine; `reported` are those that Gondolier cannot recreate.
+
+    `intact` are the machines on which a probe has found none, so that their kubelets need not check again.
+    """
 
     context: ClusterContext
     deployment: DeploymentFacts
     reported: set[str] = field(default_factory=set)
+    intact: set[str] = field(default_factory=set)
 
     async def probe(self) -> Sequence[Change]:
         if not self.context.api_exists:
             return []
-        lost = await self._lost(await survey_volumes(self.context))
+        lost = await self._lost(survey := await survey_volumes(self.context))
+        self.intact.update(survey.trees.keys() - {volume.node for volume in lost})
         return [Change("update", volume.title, after="starts empty") for volume in lost]
 
     async def losses(self) -> Sequence[Loss]:
@@ -162,7 +164,8 @@ class _ReplaceLost:
         """Make a kubelet's step fail on a new machine with lost volumes: empty directories would pass for data."""
 
         async def apply(changes: Sequence[Change], report: Report) -> None:
-            if not await self._has_kubelet(node := self.context.blueprint.layout.node(kubelet.target)):
+            node = self.context.blueprint.layout.node(kubelet.target)
+            if node.name not in self.intact and not await self._has_kubelet(node):
                 lost = await self._lost(await survey_volumes(self.context))
                 if titles := ", ".join(volume.title for volume in lost if volume.node == node.name):
                     fix = f"`gondolier deploy {self.context.environment}`, then repeat this command"

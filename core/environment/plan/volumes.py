@@ -32,11 +32,7 @@ def with_volume_steps(context: EnvironmentContext, steps: Sequence[Step]) -> lis
         waiting = [f"{pod.name}/ready" for pod in context.environment.pods(cluster.name) if _has_claims(pod)]
         waiting += [f"{release.name}/ready" for release in context.environment.releases(cluster.name) if release.wait]
         deployment = DeploymentFacts(
-            manifests,
-            waiting,
-            context.assumed_gone,
-            restoring=pending_restore(cluster) is not None,
-            leaves_losses=context.as_installed is not None and not context.as_installed.rebuild,
+            manifests, waiting, context.assumed_gone, restoring=pending_restore(cluster) is not None
         )
         steps = [
             _needing_api(context, cluster, step) if step.id == cluster.id(LOSE) else step

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from unittest.mock import AsyncMock
+
 import pytest
 import yaml
 
 from core.cluster.volumes.binding import withdraw
 from core.cluster.volumes.local import local_volumes
-from core.support.errors import Unreachable
+from core.support.errors import Trouble, Unreachable
 from tests.simulator.crash.lab import CrashLab
 from tests.simulator.crash.points import Point
 from tests.simulator.lab import Lines
@@ -93,6 +95,19 @@ async def test_a_rotation_does_not_hide_a_loss_behind_empty_directories(crashing
     assert (await crashing.deploy()).good, crashing.report.texts
     assert any("lost for good: alpha/default/ledger" in text for text in crashing.report.texts)
     assert (await crashing.backend.maintenance.rotate("lab", "", "encryption-key", Lines())).good
+
+
+async def test_a_deployment_that_cannot_record_a_loss_does_not_hide_it(
+    crashing: CrashLab, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    await crashing.inject("machine-vanished", node := await _node(crashing))
+    await crashing.killed("deploy", Point("alpha/lost-data", "intended"))
+    with monkeypatch.context() as patched:
+        patched.setattr("core.cluster.volumes.binding.withdraw", AsyncMock(side_effect=Trouble("a webhook denies it")))
+        assert "a webhook denies it" in (await crashing.deploy()).message
+    assert not any(f"{node}: started kubelet" in text for text in crashing.report.texts)
+    assert (await crashing.deploy()).good, crashing.report.texts
+    assert any("lost for good: alpha/default/ledger" in text for text in crashing.report.texts)
 
 
 @pytest.mark.parametrize("change", ["upgrade", pytest.param("remove-node", marks=pytest.mark.long)])
