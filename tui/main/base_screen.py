@@ -11,7 +11,7 @@ from core.api.status import EnvironmentStatus
 from tui.main.environment_tree import EnvironmentTree
 from tui.main.pane.pane import Pane
 from tui.main.pane_layout import PaneLayout
-from tui.state.pane_tabs import Tab
+from tui.state.pane_tabs import Tab, title_of_tab
 from tui.state.shared import SharedState
 from tui.state.statuses import EnvironmentStatuses
 from tui.state.tree import TreeLine
@@ -21,6 +21,8 @@ from tui.widgets.messages import Notice
 from tui.widgets.notice_line import NoticeLine
 
 if TYPE_CHECKING:
+    from textual.widget import Widget
+
     from tui.objects.notifications import Notifications
     from tui.objects.object_view import ObjectView
     from tui.state.discovery import Discovery
@@ -108,7 +110,7 @@ class BaseScreen(HoldableScreen, UniformContainer, inherit_bindings=False):
         # Advice from before the run is out of date.
         self.query_one(NoticeLine).dismiss()
         # If the prompt lost the focus, the next letters would start actions.
-        if any(prompt is self.focused for prompt in self.query("PromptLine")):
+        if self._focused_prompt:
             self.show_notice(Notice(f"{environment}: the Deployment tab shows its run", "ready"))
             return
         self.select_environment(environment)
@@ -122,20 +124,33 @@ class BaseScreen(HoldableScreen, UniformContainer, inherit_bindings=False):
 
     async def show_tab(self, tab: Tab) -> None:
         """Open a tab, restart its stream and give it the focus."""
-        await self.pane.open_tab(tab, restart=True)
-        self.panes.open_pane()
+        if await self._open_tab(tab, restart=True):
+            self.panes.open_pane()
 
     async def open_objects(self, view: ObjectView) -> None:
         """Show these live objects; back returns to the current view."""
-        await self.pane.open_tab("objects")
-        self.pane.open_objects(view)
-        self.panes.open_pane()
+        if await self._open_tab("objects"):
+            self.pane.open_objects(view)
+            self.panes.open_pane()
 
     async def show_namespaces(self, names: tuple[str, ...]) -> None:
         """Show the objects of these namespaces; an empty tuple means all."""
-        await self.pane.open_tab("objects")
-        self.pane.show_namespaces(names)
-        self.panes.open_pane()
+        if await self._open_tab("objects"):
+            self.pane.show_namespaces(names)
+            self.panes.open_pane()
+
+    async def _open_tab(self, tab: Tab, restart: bool = False) -> bool:
+        """Switch to a tab, unless the user has begun to type a filter elsewhere, whose letters would start actions."""
+        around = {parent.id for parent in prompt.ancestors} if (prompt := self._focused_prompt) else set()
+        if "body" in around and tab not in around:
+            self.show_notice(Notice(f"The {title_of_tab(tab)} tab was not opened, because you were typing", "unknown"))
+            return False
+        await self.pane.open_tab(tab, restart)
+        return True
+
+    @property
+    def _focused_prompt(self) -> Widget | None:
+        return next((prompt for prompt in self.query("PromptLine") if prompt is self.focused), None)
 
     # Permissions and operations; their modules are imported on first use
 

@@ -36,3 +36,15 @@ async def test_a_run_does_not_turn_the_next_letters_into_actions(console: Open, 
         await driven.press("l")
         assert driven.main.query_one(PromptLine).value == "al"
         assert "lab: the Deployment tab shows its run" in driven.notice
+
+
+@pytest.mark.parametrize("place", ["tree", "table"])
+@pytest.mark.parametrize("command", ["nodes", "logs", "ns default"])
+async def test_a_filter_keeps_the_focus(console: Open, place: str, command: str) -> None:
+    async with console((80, 24)) as driven:
+        await _type(driven, place, "slash")
+        await driven.main.run_worker(driven.main.prompt.commands.run(command)).wait()
+        await driven.press("l")
+        prompt = driven.main.query_one(PromptLine)
+        assert prompt.value == "al" and prompt.is_on_screen
+        assert ("was not opened, because you were typing" in driven.notice) == (place == "tree" or command == "logs")
