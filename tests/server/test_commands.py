@@ -12,6 +12,7 @@ import pytest
 from core.engine.lock import acquire
 from core.opening import open_for_console
 from core.remote.parts.environments import Overview, ServerEnvironments
+from core.simulator.client import Client
 from core.store.store import Store
 from tests.server import serving
 from tests.server.commands import answer, gondolier
@@ -236,3 +237,4 @@ def test_what_the_server_lacks_is_said_to_be_missing_there(tmp_path: Path) -> No
         assert "`helm`, which is not on the server" in refused["message"]
     finally:
         server.close()
+        asyncio.run(Client(server.home.path).stop())
