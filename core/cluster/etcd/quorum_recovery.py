@@ -8,7 +8,7 @@ from collections.abc import Collection, Sequence
 from pathlib import Path
 from typing import Literal
 
-from core.cluster.context import ClusterContext
+from core.cluster.context import ETCD_STARTED, ClusterContext
 from core.cluster.daemons.etcd import has_data, list_members
 from core.cluster.etcd.snapshots import SNAPSHOT_PATH, SNAPSHOT_TIMEOUT, fetch_snapshot, snapshot_status
 from core.cluster.spec.layout import Node
@@ -95,6 +95,8 @@ async def _member_state(context: ClusterContext, node: Node) -> Literal["empty",
 
 async def describe_lost_quorum(context: ClusterContext, lost: Sequence[str]) -> str:
     """The message for a quorum lost with these voters, and how to recover."""
+    if not context.store.values.get(context.environment, context.name, ETCD_STARTED):
+        return f"etcd has not started yet on {', '.join(lost)}: `gondolier deploy {context.environment}` starts it"
     return (
         f"etcd has lost its quorum, and does not answer on {', '.join(lost)}: start these machines; "
         f"if they are gone for good, {await recovery_advice(context)}"

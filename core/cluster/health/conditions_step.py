@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from core.cluster.context import ClusterContext, single_change
 from core.cluster.health.conditions import ClusterObservation, observe_cluster, recheck_conditions
@@ -53,7 +53,10 @@ class _ConditionWait:
         observed = await observe_cluster(self.context, deploying=True)
         self.missing, self.warnings = observed.missing(), observed.warnings
         self.volume_problem = _volume_problem(observed) if self.context.as_installed else ""
-        return self.missing or (single_change("wait", "Ready") if self.unannounced else [])
+        if self.unannounced:
+            # What a new cluster lacks would read like faults in its plan.
+            return [replace(change, after="") for change in self.missing] or single_change("wait", "Ready")
+        return self.missing
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         self.unannounced = False
