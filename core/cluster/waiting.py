@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import re
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Mapping, Sequence
@@ -14,6 +15,12 @@ from core.support.errors import Trouble, Unknown
 
 _MAX_STAGES = 5
 _NUMBER = re.compile(r"\d+")
+
+_ETCD_PAUSES = (1.0, 1.0)
+"""Seconds before each further check of an API server whose etcd may only be slow.
+
+`/readyz` gives etcd two seconds, and repeats its result for one (k8s.io/apiserver, storagebackend/factory/etcd3.go).
+"""
 
 
 class WaitReasons:
@@ -64,6 +71,14 @@ async def api_problem(context: ClusterContext) -> str:
     """Why the API cannot be used yet, empty if it can."""
     if not context.api_exists:
         return "no control plane is running"
+    for pause in _ETCD_PAUSES:
+        if "[-]etcd" not in (problem := await _readiness_problem(context)):
+            return problem
+        await asyncio.sleep(pause)
+    return await _readiness_problem(context)
+
+
+async def _readiness_problem(context: ClusterContext) -> str:
     try:
         await (await context.api()).fetch("/readyz")
     except (Trouble, OSError, Unknown) as trouble:
