@@ -48,6 +48,11 @@ def containers(lab: Lab) -> list[str]:
     return kubectl(lab, "get", "pods", "--output=jsonpath={..containerStatuses[*].containerID}").split()
 
 
+def nodes_of(lab: Lab, application: str) -> set[str]:
+    pods = json.loads(kubectl(lab, "get", "pods", "-n", "kube-system", "-l", f"k8s-app={application}", "-o", "json"))
+    return {item["spec"]["nodeName"] for item in pods["items"] if "deletionTimestamp" not in item["metadata"]}
+
+
 def test_no_request_fails_and_no_row_is_lost(years: Lab, former: Lab) -> None:
     public = {row["component"]: row for row in former.json("endpoints", "years") if row["scope"] == "public"}
     gateway, running = public["sql"]["address"], containers(former)
@@ -66,6 +71,7 @@ def test_no_request_fails_and_no_row_is_lost(years: Lab, former: Lab) -> None:
         print(f"{len(ledger.acknowledged)} of {ledger.acknowledged[-1] + 1} rows were acknowledged")
         assert [(bool(client.answered), client.failures) for client in clients] == [(True, [])] * 2
         assert (containers(years), len(running)) == (running, 3)
+        assert [len(nodes_of(years, name)) for name in ("kube-dns", "gondolier-ingress")] == [2, 2]
         assert "the database has version" in former.run("status", "years", code=4)
         restore(years, ledger, backup, years.home / "passphrase")
         years.run("deploy", "years")

@@ -111,6 +111,8 @@ def _dns_deployment(blueprint: Blueprint) -> Manifest:
         "topologyKey": "kubernetes.io/hostname",
         "whenUnsatisfiable": "ScheduleAnyway",
         "labelSelector": {"matchLabels": DNS_APP},
+        # Otherwise a rollout counts the old pods, and may put all new ones on one node (Kubernetes' KEP-3243).
+        "matchLabelKeys": ["pod-template-hash"],
     }
     spec = {
         "serviceAccountName": "coredns",
