@@ -150,11 +150,11 @@ def _check_topology_spread(pod: Candidate, node_info: NodeInfo, nodes: Mapping[s
 def count_by_domain(pod: Candidate, constraint: Object, nodes: Mapping[str, NodeInfo]) -> dict[str, int]:
     """The number of pods that match a spread constraint, for each topology domain."""
     counts: dict[str, int] = {}
+    shared = {key: pod.row.labels[key] for key in constraint.get("matchLabelKeys") or () if key in pod.row.labels}
     for node_info in nodes.values():
         if domain := topology_domain(node_info, constraint["topologyKey"]):
-            matching = sum(
-                _is_counted(pod, neighbour, constraint.get("labelSelector")) for neighbour in node_info.pods.values()
-            )
+            neighbours = (other for other in node_info.pods.values() if shared.items() <= other.labels.items())
+            matching = sum(_is_counted(pod, neighbour, constraint.get("labelSelector")) for neighbour in neighbours)
             counts[domain] = counts.get(domain, 0) + matching
     return counts
 

@@ -100,6 +100,15 @@ def test_required_topology_spread_is_respected() -> None:
     assert place(pod("a", spec=dict(hard)), free)[0] == "n2"
 
 
+def test_topology_spread_counts_only_pods_with_the_same_values_of_its_label_keys() -> None:
+    rule = {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": "web"}}}
+    old, new = ({"app": "web", "revision": revision} for revision in "12")
+    existing = pod("a", node="n1", labels=old), pod("b", node="n1", labels=old), pod("c", node="n2", labels=new)
+    for keys, expected in (([], "n2"), (["revision", "absent"], "n1")):
+        arriving = pod("d", labels=new, spec={"topologySpreadConstraints": [rule | {"matchLabelKeys": keys}]})
+        assert place(arriving, node_infos(node("n1"), node("n2"), pods=existing))[0] == expected
+
+
 def test_pod_anti_affinity_is_respected() -> None:
     term = {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": "web"}}}
     affinity = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
