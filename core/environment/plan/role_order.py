@@ -13,6 +13,7 @@ from core.engine.step import Step
 from core.environment.cloud_network import former_roles_steps
 from core.environment.context import EnvironmentContext
 from core.environment.steps.releases import ancestors_of
+from core.model.schema.declaration import Declaration
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,7 +33,7 @@ def with_role_order(context: EnvironmentContext, steps: Sequence[Step]) -> list[
         for order in (
             *_of_workers(cluster, pods),
             *_of_gateways(cluster, pods),
-            *_of_replicas(cluster),
+            *_of_replicas(cluster, context.environment),
             *_of_exchanges(cluster),
         ):
             _add(by_id, order)
@@ -80,13 +81,15 @@ def _of_exchanges(cluster: ClusterContext) -> Iterator[_Order]:
     yield _Order(_ids(cluster, [node for node in working if node.is_gateway], "drain", "delete-node"), gateways)
 
 
-def _of_replicas(cluster: ClusterContext) -> Iterator[_Order]:
-    """A second replica waits for the new nodes, or it would stay beside the first one for good."""
-    layout = cluster.blueprint.layout
-    has_grown = sum(map(cluster.exists, {*layout.control_planes, *layout.of("worker")})) == 1
-    if cluster.blueprint.system_replicas > 1 and (has_grown or layout.control_planes[0].runs_pods):
-        new = [node for node in layout.of("worker") if not cluster.exists(node)]
-        yield _Order([cluster.id("dns"), cluster.id("ingress")], _ids(cluster, new, "ready"), strict=False)
+def _of_replicas(cluster: ClusterContext, environment: Declaration) -> Iterator[_Order]:
+    """Replicas wait for the nodes that are joining, or all would go to the first one that is ready, for good."""
+    joining = _ids(cluster, [node for node in cluster.blueprint.layout.nodes if node.name in cluster.arriving], "ready")
+    yield _Order([f"{pod.name}/workload" for pod in environment.pods(cluster.name)], joining, strict=False)
+    if joining and cluster.blueprint.system_replicas > 1:
+        manifests = [f"{part.name}/manifests" for part in environment.manifests(cluster.name) if not part.pod_network]
+        yield _Order([*manifests, cluster.id("ingress")], joining, strict=False)
+        # Beside a single worker, the second replica of DNS runs on a control plane.
+        yield _Order([cluster.id("dns")], [*joining, cluster.id("ready", cluster.first_control_plane)], strict=False)
 
 
 def _usable(cluster: ClusterContext, nodes: Iterable[Node]) -> list[Node]:

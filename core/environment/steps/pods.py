@@ -26,7 +26,7 @@ def steps_of_pods(context: EnvironmentContext, site: Site) -> list[Step]:
     steps = pod_steps(site.workloads, frozenset({before_releases(site.workloads)}))
     if (cluster := site.cluster) is None:
         return steps
-    steps = _after_new_workers(cluster, ready_after_known_nodes(cluster, steps))
+    steps = ready_after_known_nodes(cluster, steps)
     steps = _after_forced_drains(cluster, site.workloads, steps)
     steps = awaiting_routes(cluster, site.workloads.pods, steps)
     opening = _open_ports(context, cluster)
@@ -63,13 +63,6 @@ def ready_after_known_nodes(cluster: ClusterContext, steps: Sequence[Step]) -> l
     nodes = [node for node in cluster.blueprint.layout.nodes if records.get(cluster.environment, node.name)]
     after = frozenset(cluster.id("ready", node) for node in nodes)
     return [replace(step, after=after) if step.phase == "ready" else step for step in steps]
-
-
-def _after_new_workers(cluster: ClusterContext, steps: Sequence[Step]) -> list[Step]:
-    """Create pods when new workers have joined: else all replicas would go to the first one that is ready, for good."""
-    workers = cluster.blueprint.layout.of("worker")
-    after = frozenset(cluster.id("ready", node) for node in workers if node.name not in cluster.machines)
-    return [replace(step, after=after) if step.phase == "workload" else step for step in steps]
 
 
 def _after_forced_drains(cluster: ClusterContext, workloads: WorkloadContext, steps: Sequence[Step]) -> list[Step]:
