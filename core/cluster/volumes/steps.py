@@ -133,7 +133,7 @@ class _Rebind:
 class _ReplaceLost:
     """Reports the volumes whose data is on no machine; `reported` are those that Gondolier cannot recreate.
 
-    `intact` are the machines on which a probe has found none, so that their kubelets need not check again.
+    `intact` are the machines on which the last probe found none, so that their kubelets need not check again.
     """
 
     context: ClusterContext
@@ -145,6 +145,7 @@ class _ReplaceLost:
         if not self.context.api_exists:
             return []
         lost = await self._lost(survey := await survey_volumes(self.context))
+        self.intact.clear()
         self.intact.update(survey.trees.keys() - {volume.node for volume in lost})
         return [Change("update", volume.title, after="starts empty") for volume in lost]
 
@@ -168,7 +169,7 @@ class _ReplaceLost:
             if node.name not in self.intact and not await self._has_kubelet(node):
                 lost = await self._lost(await survey_volumes(self.context))
                 if titles := ", ".join(volume.title for volume in lost if volume.node == node.name):
-                    fix = f"`gondolier deploy {self.context.environment}`, then repeat this command"
+                    fix = f"its kubelet starts once `gondolier deploy {self.context.environment}` has recorded the loss"
                     raise Trouble(f"this new machine lacks the data of {titles}", where=node.name, fix=fix)
             await kubelet.apply(changes, report)
 
