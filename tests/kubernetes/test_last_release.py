@@ -72,6 +72,8 @@ def test_no_request_fails_and_no_row_is_lost(years: Lab, former: Lab) -> None:
         assert [(bool(client.answered), client.failures) for client in clients] == [(True, [])] * 2
         assert (containers(years), len(running)) == (running, 3)
         assert [len(nodes_of(years, name)) for name in ("kube-dns", "gondolier-ingress")] == [2, 2]
+        (ingress,) = years.json("status", "years")["components"][0]["applications"]
+        assert (ingress["name"], ingress["reachable"]) == ("gondolier-ingress", True)
         assert "the database has version" in former.run("status", "years", code=4)
         restore(years, ledger, backup, years.home / "passphrase")
         years.run("deploy", "years")

@@ -16,6 +16,7 @@ class Workload:
 
     machines: tuple[str, ...]
     pinned: bool = False
+    tolerates_control_planes: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,17 +32,22 @@ class Topology:
     workloads: Mapping[str, Workload]
     volumes: Mapping[str, str]
 
+    def hosts(self, workload: Workload) -> frozenset[str]:
+        """The machines that may run a workload's replicas."""
+        return self.workers | self.api_servers if workload.tolerates_control_planes else self.workers
+
 
 def impact_of(topology: Topology, machine: str) -> Impact:
     """What stops or is lost if this machine dies now."""
     loses_quorum = machine in topology.voters and len(topology.voters) - 1 < quorum(topology.members)
     loses_api = loses_quorum or topology.api_servers == {machine}
     alone = {name: workload for name, workload in topology.workloads.items() if {*workload.machines} == {machine}}
-    can_restart = not loses_api and bool(topology.workers - {machine})
+    movable = {name for name, workload in alone.items() if not workload.pinned and topology.hosts(workload) - {machine}}
+    restarting = set() if loses_api else movable
     elsewhere = {address for name, address in topology.gateways.items() if name != machine}
     return Impact(
-        restarting=tuple(sorted(name for name, workload in alone.items() if can_restart and not workload.pinned)),
-        stopping=tuple(sorted(name for name, workload in alone.items() if workload.pinned or not can_restart)),
+        restarting=tuple(sorted(restarting)),
+        stopping=tuple(sorted(alone.keys() - restarting)),
         data=tuple(sorted(name for name, holder in topology.volumes.items() if holder == machine)),
         api=loses_api,
         quorum=loses_quorum,
@@ -56,7 +62,7 @@ def rescheduled(planned: Topology, leaving: Iterable[str], replicas: Mapping[str
     def placed(name: str, workload: Workload) -> Workload:
         staying = [machine for machine in workload.machines if machine not in gone]
         count = replicas.get(name, len(workload.machines))
-        free = sorted(planned.workers, key=lambda worker: (worker in staying, worker))
+        free = sorted(planned.hosts(workload), key=lambda host: (host in staying, host))
         distinct_first = [*dict.fromkeys(staying), *staying] if count < len(staying) else staying
         return replace(workload, machines=tuple(islice([*distinct_first, *islice(cycle(free), count)], count)))
 

@@ -16,8 +16,8 @@ from core.kube.rows.common import Condition, Metadata, Part
 from core.kube.rows.status_text import is_true
 from core.support.errors import Unknown
 
-INGRESS = "kube-system/traefik"
-_NEEDED_BY_APPLICATIONS = (INGRESS, "kube-system/coredns")
+INGRESS, _DNS = "kube-system/gondolier-ingress", "kube-system/coredns"
+_NEEDED_BY_APPLICATIONS = (INGRESS, _DNS)
 """The rest of kube-system can be away for a while without a client noticing."""
 _SHARED_ACCESS = frozenset({"ReadWriteMany", "ReadOnlyMany"})
 
@@ -90,12 +90,13 @@ async def _shared_claims(api: Cluster, pods: Sequence[_Pod]) -> set[str]:
 
 def _workloads(pods: Sequence[_Pod], shared: set[str]) -> dict[str, Workload]:
     groups: dict[tuple[str, str], list[_Pod]] = {}
-    for pod in pods:
+    for pod in (pod for pod in pods if pod.metadata.deletion_timestamp is None):
         groups.setdefault(_workload_of(pod), []).append(pod)
     return {
         name.removeprefix("default/"): Workload(
-            tuple(pod.spec.node_name for pod in replicas if _is_serving(pod)),
+            tuple(pod.spec.node_name for pod in replicas if is_true(pod.status.conditions, "Ready")),
             pinned=kind in ("Pod", "StatefulSet") or any(pod.claims - shared for pod in replicas),
+            tolerates_control_planes=name == _DNS,
         )
         for (kind, name), replicas in groups.items()
         if kind not in ("DaemonSet", "Job", "Node")
@@ -109,7 +110,3 @@ def _workload_of(pod: _Pod) -> tuple[str, str]:
     owner = next((owner for owner in metadata.owner_references if owner.controller), None)
     kind, name = (owner.kind, owner.name) if owner else ("Pod", metadata.name)
     return kind, f"{metadata.namespace}/{name.removesuffix('-' + metadata.labels.get('pod-template-hash', ''))}"
-
-
-def _is_serving(pod: _Pod) -> bool:
-    return is_true(pod.status.conditions, "Ready") and pod.metadata.deletion_timestamp is None

@@ -86,13 +86,11 @@ async def _with_impacts(context: ClusterContext, status: ComponentStatus) -> Com
             topology = await read_topology(context, working, voters)
     except (Trouble, OSError, TimeoutError, Unknown):
         return status
-    ingress = topology.workloads.get(INGRESS)
+    ingress, (namespace, name) = topology.workloads.get(INGRESS), INGRESS.split("/")
     return replace(
         status,
         nodes=tuple(replace(node, impact=impact_of(topology, node.name)) for node in status.nodes),
-        applications=(ApplicationStatus("traefik", bool(ingress.machines), "Deployment", "kube-system"),)
-        if ingress
-        else (),
+        applications=(ApplicationStatus(name, bool(ingress.machines), "Deployment", namespace),) if ingress else (),
     )
 
 

@@ -5,8 +5,6 @@ The tests build on each other.
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 import pytest
 
 from core.api.status import Impact
@@ -18,7 +16,6 @@ __all__ = ["home", "lab"]
 
 pytestmark = pytest.mark.timeout(300)
 
-DNS = "kube-system/coredns"
 LEDGER = pod(
     "db", application("main", image="redis:8", volumes={"/data": {"kind": "claim", "claim": "ledger", "size": "1Gi"}})
 )
@@ -42,15 +39,8 @@ async def workers(lab: Applications) -> list[str]:
 
 async def warnings(lab: Applications, text: str) -> list[str]:
     await lab.backend.documents.apply(text, "lab.yaml")
-    advice = (warning.replace(f"{DNS}, ", "") for step in await lab.plan() for warning in step["advice"])
+    advice = (warning for step in await lab.plan() for warning in step["advice"])
     return [warning for warning in advice if "death" in warning]
-
-
-def declared_only(impact: Impact | None) -> Impact:
-    """CoreDNS starts on whichever nodes are ready first."""
-    assert impact is not None
-    names = ([name for name in names if name != DNS] for names in (impact.stopping, impact.restarting))
-    return replace(impact, stopping=tuple(next(names)), restarting=tuple(next(names)))
 
 
 def assert_order(lab: Applications, *texts: str) -> None:
@@ -60,7 +50,7 @@ def assert_order(lab: Applications, *texts: str) -> None:
 
 
 async def test_each_machine_says_what_would_go_with_it(lab: Applications) -> None:
-    impacts = {node.name: declared_only(node.impact) for node in (await lab.component("alpha")).nodes}
+    impacts = {node.name: node.impact for node in (await lab.component("alpha")).nodes}
     (holder,) = await nodes_of(lab, "db")
     assert impacts == dict.fromkeys(("kube-2", "kube-3"), Impact()) | {
         "kube-1": Impact(api=True),

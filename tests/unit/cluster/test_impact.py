@@ -43,3 +43,10 @@ def test_only_what_was_safe_before_is_a_new_risk() -> None:
     assert new_risks(SITE, rescheduled(SITE, [], {"web": 1})) == Impact(restarting=("web",))
     assert new_risks(SITE, replace(SITE, gateways={"g1": "192.0.2.1"})) == Impact(addresses=("192.0.2.1",))
     assert new_risks(SITE, replace(SITE, api_servers=frozenset({"c1"}))) == Impact(api=True)
+
+
+def test_dns_beside_a_single_worker_has_the_control_planes() -> None:
+    before = replace(SITE, workloads={"dns": Workload(("w1", "w2"), tolerates_control_planes=True)}, volumes={})
+    single = replace(before, workers=frozenset({"w1"}))
+    assert new_risks(before, rescheduled(single, ["w2"], {})) == Impact()
+    assert impact_of(rescheduled(single, ["w2"], {"dns": 1}), "w1") == Impact(restarting=("dns",))
