@@ -56,7 +56,9 @@ def start_opening(node: DOMNode, work: Callable[[], Coroutine[Any, Any, None]], 
 def show_wait(text: str) -> None:
     """Say what the calling worker waits for now; "" if it reports its progress elsewhere."""
     worker = get_current_worker()
-    for strip in worker.node.screen.children if worker.node.is_attached else ():
+    # The app counts as attached even after its last screen has closed.
+    has_screen = worker.node.is_attached and worker.node.app.is_running
+    for strip in worker.node.screen.children if has_screen else ():
         if isinstance(strip, KeyStrip):
             strip.show_wait(worker, text)
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+
 import pytest
 
 from core.support.errors import Refusal
@@ -20,6 +22,20 @@ async def test_quit_leaves_immediately_without_runs(console: Open, key: str) -> 
     async with console() as driven:
         await driven.press(key)
         await driven.until(lambda: driven.app._exit)
+
+
+async def test_the_console_closes_while_a_copy_is_in_progress(console: Open, monkeypatch: pytest.MonkeyPatch) -> None:
+    started = asyncio.Event()
+
+    async def hang(*_: object) -> None:
+        started.set()
+        await asyncio.Future()
+
+    monkeypatch.setattr("tui.terminal.clipboard.copy_with_programs", hang)
+    async with console() as driven:
+        driven.app.copy_to_clipboard("text")
+        await started.wait()
+    assert not driven.app.return_code
 
 
 async def quit_question_text(driven: Driven) -> str:
