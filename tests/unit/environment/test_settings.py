@@ -10,6 +10,7 @@ from core.environment.artifacts import open_artifacts
 from core.machines.artifacts import version_table
 from core.store.settings import Settings, read_settings
 from core.support.errors import Refusal
+from tests.recursion import collector_paused
 
 
 def test_without_a_file_nothing_is_set(tmp_path: Path) -> None:
@@ -46,7 +47,7 @@ def test_mirrors_and_pins_are_read(tmp_path: Path) -> None:
 def test_a_wrong_file_is_refused_with_a_sentence(tmp_path: Path, text: str, sentence: str) -> None:
     file = tmp_path / "config.toml"
     file.write_text(text, encoding="utf-8")
-    with pytest.raises(Refusal, match=sentence):
+    with pytest.raises(Refusal, match=sentence), collector_paused():
         read_settings(file)
 
 

@@ -16,6 +16,7 @@ from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.client.clouds_yaml import first_file
 from core.providers.openstack.client.login import CloudLogin
 from core.support.errors import Refusal
+from tests.recursion import collector_paused
 
 # openstacksdk emits deprecation warnings about itself.
 pytestmark = pytest.mark.filterwarnings("ignore::PendingDeprecationWarning")
@@ -104,7 +105,7 @@ PIECES = "~".join([FIELDS, SIGNS, TAGS]).split("~")
 @example(b"clouds: &a {mine: *a}")
 @example(b"clouds: {mine: {auth: {password: " + b"9" * 5_000 + b"}}}")
 def test_any_file_is_read_or_refused_with_a_fix(content: bytes) -> None:
-    with TemporaryDirectory() as directory:
+    with TemporaryDirectory() as directory, collector_paused():
         file = Path(directory) / "clouds.yaml"
         file.write_bytes(content)
         try:
