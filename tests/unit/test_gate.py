@@ -52,7 +52,7 @@ class Project:
     def long(self, *arguments: str, status: int = 0) -> str:
         self.write("../ran")
         command = [sys.executable, str(self.root / ".ci/long"), *arguments]
-        variables = {"PATH": os.environ["PATH"], "GONDOLIER_TEST_CACHE": str(self.root.with_name("cache"))}
+        variables = {"PATH": os.environ["PATH"], "HOME": str(self.root.with_name("home"))}
         process = subprocess.run(command, env=variables, capture_output=True, text=True, check=False)
         assert process.returncode == status, process.stdout + process.stderr
         return process.stdout + process.stderr
@@ -82,9 +82,11 @@ def test_a_suite_is_due_while_its_rendered_text_has_not_passed(project: Project)
     assert project.due() == ["conformance"]
 
 
-def test_only_passes_of_rendered_texts_are_in_the_repository(project: Project) -> None:
-    project.long("--release")
-    assert json.loads((project.root / ".ci/passed.json").read_text()).keys() == {"conformance"}
+def test_a_release_goes_on_in_another_checkout(project: Project, tmp_path: Path) -> None:
+    project.long("conformance", "kills")
+    other = Project(tmp_path / "other")
+    shutil.copy(project.root / ".ci/passed.json", other.root / ".ci")
+    assert other.ran("--release") == ["histories"]
 
 
 def test_a_failure_takes_back_an_earlier_pass(project: Project) -> None:
@@ -116,6 +118,12 @@ def test_a_release_starts_over_when_code_changes(project: Project, file: str, ag
     project.long("--release")
     project.write(file, "changed")
     assert project.ran("--release") == again
+
+
+def test_a_pass_outlives_a_new_duration_but_not_a_new_command(project: Project) -> None:
+    project.long("--release")
+    project.write(".ci/long.toml", TABLE.replace("minutes = 1", "minutes = 2").replace("sh kills.sh", "sh -e kills.sh"))
+    assert project.ran("--release") == ["kills"]
 
 
 def test_code_that_changes_during_a_run_is_not_recorded(project: Project) -> None:
