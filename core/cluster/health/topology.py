@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.gateway import balancer_address
+from core.cluster.daemons.system_objects import is_managed
 from core.cluster.health.impact import Topology, Workload
 from core.cluster.spec.layout import Node
 from core.cluster.volumes.local import local_volumes
@@ -64,6 +65,12 @@ async def read_topology(context: ClusterContext, working: Collection[Node], vote
         workloads=_workloads(pods, shared),
         volumes={volume.title: volume.node for volume in volumes},
     )
+
+
+async def has_ingress_class(api: Cluster) -> bool:
+    """Whether the add-on's class exists, which outlives the controller's pods and its Deployment."""
+    live = await api.get(paths.item("networking.k8s.io/v1", "ingressclasses", None, "gondolier"))
+    return live is not None and is_managed(live)
 
 
 def gateway_addresses(context: ClusterContext, nodes: Iterable[Node]) -> dict[str, str]:

@@ -13,7 +13,7 @@ from core.cluster.health.conditions import CHECK_TIMEOUT, api_unavailable, obser
 from core.cluster.health.emergency_access import emergency_notices
 from core.cluster.health.host_certificates import host_certificate_conditions
 from core.cluster.health.impact import impact_of
-from core.cluster.health.topology import INGRESS, read_topology
+from core.cluster.health.topology import INGRESS, has_ingress_class, read_topology
 from core.engine.step import Step
 from core.environment.applications.workload_contexts import Site
 from core.environment.context import EnvironmentContext
@@ -84,13 +84,15 @@ async def _with_impacts(context: ClusterContext, status: ComponentStatus) -> Com
     try:
         async with asyncio.timeout(CHECK_TIMEOUT):
             topology = await read_topology(context, working, voters)
+            has_ingress = INGRESS in topology.workloads or await has_ingress_class(await context.api())
     except (Trouble, OSError, TimeoutError, Unknown):
         return status
-    ingress, (namespace, name) = topology.workloads.get(INGRESS), INGRESS.split("/")
+    pods, (namespace, name) = topology.workloads.get(INGRESS), INGRESS.split("/")
+    ingress = ApplicationStatus(name, bool(pods and pods.machines), "Deployment", namespace)
     return replace(
         status,
         nodes=tuple(replace(node, impact=impact_of(topology, node.name)) for node in status.nodes),
-        applications=(ApplicationStatus(name, bool(ingress.machines), "Deployment", namespace),) if ingress else (),
+        applications=(ingress,) if has_ingress else (),
     )
 
 

@@ -21,6 +21,16 @@ async def test_it_would_go_with_the_only_worker(lab: Applications) -> None:
     assert impact and impact.stopping == (f"kube-system/{NAME}",)
 
 
+async def test_the_environment_is_down_when_it_has_no_pod_at_all(lab: Applications) -> None:
+    async with lab.cluster() as api:
+        await api.patch(paths.item("apps/v1", "deployments", "kube-system", NAME), {"spec": {"replicas": 0}})
+    await lab.until(lambda cluster: [each.reachable for each in cluster.applications] == [False])
+    status = await lab.backend.environments.status("lab")
+    assert (status.health, status.cause) == ("down", f"{NAME} is scaled to 0")
+    await lab.deployed_as(DOCUMENT)
+    await lab.until(lambda cluster: [each.reachable for each in cluster.applications] == [True])
+
+
 async def test_the_environment_is_down_without_it_until_it_is_removed(lab: Applications) -> None:
     async with lab.cluster() as api:
         await api.patch(paths.node("kube-2"), {"spec": {"unschedulable": True}})
