@@ -125,6 +125,7 @@ def other_worker(site: Site) -> str:
 
 def test_the_worker_of_the_database_is_exchanged(site: Site, ledger: Ledger) -> None:
     (old,) = site.nodes_of("sql")
+    assert site.nodes_of("web") == sorted(site.workers())
     assert site.workers()[old]["impact"]["stopping"] == ["sql"]
     with unnoticed(site, ledger, "exchanged"):
         report = site.deploy(old)

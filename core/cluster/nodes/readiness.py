@@ -32,10 +32,16 @@ LEAVING = "gondolier.io/leaving"
 READY_SECONDS = 300.0
 
 _KUBELET = DesiredState(units=(Unit("kubelet.service"),))
+_UNREADY_TAINTS = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
+"""A new node has the first from its registration (kubernetes, plugin/pkg/admission/nodetaint/admission.go).
+
+The scheduler avoids it until a controller removes them (pkg/controller/nodelifecycle, `doNoScheduleTaintingPass`),
+which in a new cluster can be many seconds after the node reports that it is ready.
+"""
 
 
 def ready_step(context: ClusterContext, node: Node, requires: Sequence[str], *, relabels: bool = True) -> Step:
-    """Give the node its labels and taints, wait until Kubernetes reports it as ready, and finish its update."""
+    """Give the node its labels and taints, wait until it is ready for pods, and finish its update."""
     is_declared = relabels and node.name not in context.blueprint.layout.undeclared
 
     async def probe() -> Sequence[Change]:
@@ -88,6 +94,8 @@ async def _node_changes(context: ClusterContext, node: Node, *, is_declared: boo
     )
     if ready is None or ready["status"] != "True":
         return single_change("wait", subject, (ready or {}).get("message", "no Ready condition"))
+    if any(taint["key"] in _UNREADY_TAINTS for taint in live["spec"].get("taints") or ()):
+        return single_change("wait", subject, "kube-controller-manager has not yet opened it for pods")
     if UPDATING not in live["metadata"].get("annotations", {}):
         return []
     if problem := await _problem_after_restart(context, node, ready):

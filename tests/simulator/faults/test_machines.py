@@ -71,6 +71,19 @@ async def test_a_node_that_someone_deleted_is_registered_again(lab: AdminLab, mo
     assert len([text for text in lab.report.texts if text.startswith(restarted)]) == 1
 
 
+@pytest.mark.parametrize("state", ["not-ready", "unreachable"])
+async def test_a_ready_node_is_waited_for_until_its_taint_is_gone(lab: AdminLab, state: str) -> None:
+    await (await lab.link("kube-1")).run("systemctl stop kube-controller-manager.service")
+    async with await lab.api() as api:
+        taint = {"key": f"node.kubernetes.io/{state}", "effect": "NoSchedule"}
+        await api.patch(paths.node("kube-2"), {"spec": {"taints": [taint]}})
+        plan, outcome = await lab.plan(), await lab.deploy()
+        node = await api.get(paths.node("kube-2"))
+    assert "has not yet opened it for pods" in str(plan)
+    assert outcome.good, outcome.message
+    assert node and not node["spec"].get("taints")
+
+
 async def test_a_node_without_a_tunnel_is_named(lab: AdminLab) -> None:
     link = await lab.link("kube-2")
     await link.run("ip link delete vxlan.calico")
