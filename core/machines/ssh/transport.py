@@ -203,7 +203,7 @@ async def stream_lines(process: Process, script: bytes, password: bytes | None) 
             line = _text(raw).rstrip("\n")
             last = line if line.strip() else last
             yield line
-        status = _status((await process.wait()).returncode)
+        status, _, _ = await _wait_for_end(process)
     finally:
         process.close()
     if status:
@@ -225,12 +225,11 @@ async def stream_chunks(process: Process, script: bytes, password: bytes | None)
         while chunk := await process.stdout.read(_CHUNK_SIZE):
             moved()
             yield chunk
-        completed = await process.wait()
-        status = _status(completed.returncode)
+        status, _, stderr = await _wait_for_end(process)
     finally:
         process.close()
     if status:
-        last = _text(_bytes(completed.stderr)).strip().rpartition("\n")[2]
+        last = _text(stderr).strip().rpartition("\n")[2]
         raise Trouble(f"the command failed with status {status}: {last}")
 
 
@@ -250,9 +249,8 @@ async def _answer_sudo(process: Process, password: bytes) -> bytes:
         if before.endswith(login_shell.START_MARKER):
             return before
         error_output = (await password_task).replace(login_shell.SUDO_PROMPT, b"")
-        raise CommandNotStarted(
-            Completed(_status((await process.wait()).returncode), _text(before), _text(error_output))
-        )
+        status, _, _ = await _wait_for_end(process)
+        raise CommandNotStarted(Completed(status, _text(before), _text(error_output)))
     finally:
         for task in (start_task, password_task):
             task.cancel()
@@ -278,18 +276,24 @@ async def _read_until(reader: asyncssh.SSHReader[bytes], marker: bytes) -> bytes
 
 async def _wait_for_result(process: Process, before: bytes) -> Completed:
     """Wait for a command and return its result; `before` is the standard output that was already read."""
-    completed = await process.wait()
-    status, stdout, stderr = _status(completed.returncode), before + _bytes(completed.stdout), _bytes(completed.stderr)
+    status, rest, stderr = await _wait_for_end(process)
+    stdout = before + rest
     out, errors = login_shell.command_output(stdout), login_shell.command_output(stderr)
     if out is None or errors is None:
         raise CommandNotStarted(Completed(status, _text(stdout), _text(stderr)))
     return Completed(status, _text(out), _text(errors))
 
 
-def _status(returncode: int | None) -> int:
-    if returncode is None:
+async def _wait_for_end(process: Process) -> tuple[int, bytes, bytes]:
+    """A command's status, and what is unread of both outputs. Raises `ConnectionLost` if some of that may be missing.
+
+    A status does not prove that the output is complete: sshd sends it as soon as the command exits (OpenSSH, session.c,
+    `session_exit_message`), and a closing channel takes it while it drops data (asyncssh, channel.py, `_accept_data`).
+    """
+    completed = await process.wait()
+    if completed.returncode is None or process.get_extra_info("connection").is_closed():
         raise asyncssh.ConnectionLost("the connection was lost while the command ran")
-    return returncode
+    return completed.returncode, _bytes(completed.stdout), _bytes(completed.stderr)
 
 
 async def listen(link: asyncssh.SSHClientConnection, local: Path, remote: str) -> None:
