@@ -13,7 +13,7 @@ from core.cluster.health.conditions import read_gateway
 from core.cluster.networks import network_of
 from core.cluster.nodes.registration import KubeletRestarter, pending_registration
 from core.cluster.spec.layout import Node
-from core.cluster.spec.node_labels import has_extra_role, label_changes
+from core.cluster.spec.node_labels import UNREADY_TAINTS, has_extra_role, label_changes
 from core.cluster.updates.node_update import UPDATING, WORKLOADS_TIMEOUT, finish_update
 from core.cluster.waiting import WaitReasons, api_problem
 from core.engine.step import Change, Report, Step
@@ -32,12 +32,7 @@ LEAVING = "gondolier.io/leaving"
 READY_SECONDS = 300.0
 
 _KUBELET = DesiredState(units=(Unit("kubelet.service"),))
-_UNREADY_TAINTS = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
-"""A new node has the first from its registration (kubernetes, plugin/pkg/admission/nodetaint/admission.go).
-
-The scheduler avoids it until a controller removes them (pkg/controller/nodelifecycle, `doNoScheduleTaintingPass`),
-which in a new cluster can be many seconds after the node reports that it is ready.
-"""
+_STILL_TAINTED = "kube-controller-manager has not yet opened it for pods"
 
 
 def ready_step(context: ClusterContext, node: Node, requires: Sequence[str], *, relabels: bool = True) -> Step:
@@ -73,10 +68,12 @@ def ready_step(context: ClusterContext, node: Node, requires: Sequence[str], *, 
 
 
 def _not_ready_error(node: Node, pending: Change) -> Trouble:
+    is_tainted = pending.after == _STILL_TAINTED
+    unit, machines = ("kube-controller-manager", "the control planes") if is_tainted else ("kubelet", "the machine")
     return Trouble(
         f"{pending.subject} is not ready, and got no further for {READY_SECONDS:.0f} s: {pending.after}",
         where=node.name,
-        fix="see `journalctl -u kubelet` on the machine, then repeat the command; later nodes were not updated",
+        fix=f"see `journalctl -u {unit}` on {machines}, then repeat the command; later nodes were not updated",
     )
 
 
@@ -94,8 +91,8 @@ async def _node_changes(context: ClusterContext, node: Node, *, is_declared: boo
     )
     if ready is None or ready["status"] != "True":
         return single_change("wait", subject, (ready or {}).get("message", "no Ready condition"))
-    if any(taint["key"] in _UNREADY_TAINTS for taint in live["spec"].get("taints") or ()):
-        return single_change("wait", subject, "kube-controller-manager has not yet opened it for pods")
+    if any(taint["key"] in UNREADY_TAINTS for taint in live["spec"].get("taints") or ()):
+        return single_change("wait", subject, _STILL_TAINTED)
     if UPDATING not in live["metadata"].get("annotations", {}):
         return []
     if problem := await _problem_after_restart(context, node, ready):

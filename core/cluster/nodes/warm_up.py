@@ -7,6 +7,7 @@ from collections.abc import Sequence
 
 from core.cluster.context import ClusterContext
 from core.cluster.spec.layout import Node
+from core.cluster.spec.node_labels import TRANSIENT_TAINTS
 from core.cluster.updates.draining import pods_repelled
 from core.cluster.updates.node_update import is_ready
 from core.cluster.volumes.placement import is_active
@@ -18,7 +19,6 @@ from core.kube.operations.image_pulls import pull_images
 from core.support.backoff import Backoff
 
 _SETTLING_SECONDS = 15.0
-_PASSING_TAINTS = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable", "node.kubernetes.io/unschedulable")
 
 
 async def warm_up(context: ClusterContext, drained: Node, report: Report) -> None:
@@ -49,6 +49,6 @@ async def open_nodes(api: Cluster) -> dict[str, Object]:
         listed: Sequence[Object] = await api.list("/api/v1/nodes", dict)
         nodes = [live for live in listed if is_ready(live) and not live["spec"].get("unschedulable")]
         taints = (taint["key"] for live in nodes for taint in live["spec"].get("taints") or ())
-        if not any(key in _PASSING_TAINTS for key in taints) or asyncio.get_running_loop().time() > end:
+        if not any(key in TRANSIENT_TAINTS for key in taints) or asyncio.get_running_loop().time() > end:
             return {live["metadata"]["name"]: live for live in nodes}
         await pauses.wait()

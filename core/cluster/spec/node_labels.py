@@ -18,6 +18,16 @@ CONTROL_PLANE_TAINT = "node-role.kubernetes.io/control-plane"
 GATEWAY_TAINT = "gondolier.io/gateway"
 ROLE_LABEL = "node-role.kubernetes.io/"
 
+UNREADY_TAINTS = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
+"""A new node has the first from its registration (kubernetes, plugin/pkg/admission/nodetaint/admission.go).
+
+The scheduler avoids it until a controller removes them (pkg/controller/nodelifecycle, `doNoScheduleTaintingPass`),
+which in a new cluster can be many seconds after the node reports that it is ready.
+"""
+
+TRANSIENT_TAINTS = (*UNREADY_TAINTS, "node.kubernetes.io/unschedulable")
+"""Taints that a controller removes some time after their cause: the node that was updated last may still have them."""
+
 _ZONE, _INSTANCE_TYPE = "topology.kubernetes.io/zone", "node.kubernetes.io/instance-type"
 
 APPLIED = "gondolier.io/applied"

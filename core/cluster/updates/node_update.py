@@ -15,6 +15,7 @@ from core.cluster.context import ClusterContext, single_change
 from core.cluster.daemons.container_runtime import runtime_state
 from core.cluster.daemons.kubelet import kubelet_state
 from core.cluster.spec.layout import Node
+from core.cluster.spec.node_labels import TRANSIENT_TAINTS
 from core.cluster.updates.draining import (
     drain_changes,
     drain_losses,
@@ -48,9 +49,6 @@ _POD_RUNTIME_PROGRAMS = frozenset(
         "/usr/local/sbin/runc",
     )
 )
-
-_FOLLOWING_TAINTS = frozenset(f"node.kubernetes.io/{name}" for name in ("unschedulable", "not-ready", "unreachable"))
-"""Taints that a controller removes some time after their cause: the node that was updated last may still have them."""
 
 
 class UpdateMark(msgspec.Struct, frozen=True):
@@ -208,7 +206,7 @@ def is_ready(live: Object) -> bool:
 
 
 def _is_schedulable(live: Object) -> bool:
-    taints = [taint for taint in live["spec"].get("taints", ()) if taint["key"] not in _FOLLOWING_TAINTS]
+    taints = [taint for taint in live["spec"].get("taints", ()) if taint["key"] not in TRANSIENT_TAINTS]
     is_open = is_ready(live) and not live["spec"].get("unschedulable")
     return is_open and all(taint["effect"] == "PreferNoSchedule" for taint in taints)
 
