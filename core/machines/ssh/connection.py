@@ -176,11 +176,10 @@ class Connection:
     @asynccontextmanager
     async def terminal(self, kind: str, columns: int, rows: int) -> AsyncGenerator[SSHClientProcess[bytes], None]:
         """The login shell of the user on a terminal of this kind. Raises `Unreachable` if the connection is lost."""
+        from core.machines.ssh import transport
+
         async with self._channels, self._translate_errors("a shell"):
-            link = await self._session()
-            process = await link.create_process(
-                request_pty=True, term_type=kind, term_size=(columns, rows), encoding=None
-            )
+            process = await transport.open_terminal(await self._session(), kind, columns, rows)
             try:
                 yield process
             finally:

@@ -125,19 +125,27 @@ async def start_command(link: asyncssh.SSHClientConnection, line: str) -> Proces
         asyncssh.Error, OSError: the connection was lost; whether the command ran is unknown.
     """
     try:
-        return await _open_channel(link.create_process(line, encoding=None), _terminate)
+        return await _open_channel(link, link.create_process(line, encoding=None), _terminate)
     except asyncssh.ChannelOpenError:
         return None
+
+
+async def open_terminal(link: asyncssh.SSHClientConnection, kind: str, columns: int, rows: int) -> Process:
+    """Start the user's login shell on a terminal of this kind."""
+    opening = link.create_process(request_pty=True, term_type=kind, term_size=(columns, rows), encoding=None)
+    return await _open_channel(link, opening, _terminate)
 
 
 async def open_tcp(
     link: asyncssh.SSHClientConnection, host: str, port: int
 ) -> tuple[asyncssh.SSHReader[bytes], asyncssh.SSHWriter[bytes]]:
     """Open a TCP connection from the machine."""
-    return await _open_channel(link.open_connection(host, port), lambda streams: streams[1].close())
+    return await _open_channel(link, link.open_connection(host, port), lambda streams: streams[1].close())
 
 
-async def _open_channel(opening: Awaitable[Channel], close: Callable[[Channel], None]) -> Channel:
+async def _open_channel(
+    link: asyncssh.SSHClientConnection, opening: Awaitable[Channel], close: Callable[[Channel], None]
+) -> Channel:
     """Wait for a channel; if the caller is cancelled, the machine still opens it, so it is closed afterwards.
 
     A leaked session counts against sshd's MaxSessions, and a sudo that waits in it for a password holds a lock that
@@ -150,6 +158,12 @@ async def _open_channel(opening: Awaitable[Channel], close: Callable[[Channel], 
         task.add_done_callback(
             lambda completed: None if completed.cancelled() or completed.exception() else close(completed.result())
         )
+        raise
+    except (AssertionError, AttributeError) as error:
+        # If the connection ends just as the machine answers, asyncssh goes on with a channel that it has already
+        # cleaned up (2.24, channel.py, `SSHClientChannel.create` and `_open_forward`).
+        if link.is_closed():
+            raise asyncssh.ConnectionLost("the connection was lost while a channel was opened") from error
         raise
 
 
