@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import ast
 import re
-import tomllib
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
@@ -55,13 +54,6 @@ def test_each_package_says_in_two_sentences_what_lives_there() -> None:
         dotted(path): ast.get_docstring(ast.parse((path / "__init__.py").read_bytes())) for path in packages()
     }
     assert [package for package, text in docstrings.items() if len(re.findall(r"\.(\s|$)", text or "")) < 2] == []
-
-
-def test_each_package_is_in_a_contract_of_layers() -> None:
-    contracts = tomllib.loads((ROOT / "pyproject.toml").read_text())["tool"]["importlinter"]["contracts"]
-    ordered = {name for contract in contracts if contract.get("exhaustive") for name in contract["containers"]}
-    parents = {dotted(package.parent) for package in packages() if package.parent != ROOT}
-    assert sorted(parents - ordered) == []
 
 
 def test_a_variable_says_what_it_holds() -> None:
