@@ -21,7 +21,19 @@ settings.load_profile("default")
 # These use the internet, so they run only if their folder is named.
 collect_ignore = ["downloads"]
 pytest_plugins = ["tests.skips", "tests.tiers"]
-pytest.register_assert_rewrite("tests.outliving", "tests.writers")
+pytest.register_assert_rewrite(
+    "tests.kubernetes.ledger_backups",
+    "tests.outliving",
+    "tests.simulator.deployments.inventory_site",
+    "tests.simulator.machines.local_trees",
+    "tests.simulator.volumes.moving_claims",
+    "tests.tui.documents.forms",
+    "tests.tui.logs.helpers",
+    "tests.unit.skipping_loop",
+    "tests.unit.workloads.fake_runtime",
+    "tests.unit.workloads.raw_objects",
+    "tests.writers",
+)
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -23,7 +23,7 @@ from tests.unit.agent.certificates import Authority
 from tests.unit.agent.conftest import Agent, until
 from tests.unit.agent.fake_api import FakeApi
 from tests.unit.agent.objects import endpoint_slice, service
-from tests.unit.agent.test_haproxy import running_haproxy
+from tests.unit.agent.real_haproxy import running_haproxy
 
 PODS, BY_HAND, FIRST = 19998, 19999, 20000
 _DEFAULTS = "global\n maxconn 1500\ndefaults\n timeout connect 5s\n timeout client 1h\n timeout server 1h\n"

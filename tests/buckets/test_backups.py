@@ -11,8 +11,7 @@ import pytest
 from tests.object_store import BUCKET, SECRET, ObjectStore, needs_store
 from tests.server.commands import PASSPHRASE, answer, gondolier
 from tests.server.conftest import DOCUMENT
-from tests.server.serving import LAB, Server, serving, until
-from tests.server.test_upkeep import metric
+from tests.server.serving import LAB, Server, metric, serving, until
 from tests.simulator.home import Home, home_at
 
 pytestmark = [needs_store, pytest.mark.usefixtures("store"), pytest.mark.timeout(300)]

@@ -18,6 +18,7 @@ from tests.tui.fakes.data import landscape
 from tests.tui.fakes.live_data import KINDS, listings
 
 Opener = Callable[[], AbstractAsyncContextManager[ConsoleApi]]
+Local = Callable[[], AbstractAsyncContextManager[BackendApi]]
 
 BACKENDS = ("fake", "local", "remote")
 """The names of fixtures that return an `Opener`; a further backend needs its fixture, and its name here."""

@@ -5,14 +5,12 @@ from __future__ import annotations
 import asyncio
 import sqlite3
 import threading
-from collections.abc import Callable
-from contextlib import AbstractAsyncContextManager, closing, nullcontext
+from contextlib import closing, nullcontext
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from core.api.backend import BackendApi
 from core.api.operations import JournalQuery
 from core.backend import Backend
 from core.opening import open_for_console
@@ -20,9 +18,8 @@ from core.store.home import DATABASE
 from core.store.store import Store
 from core.support.errors import Refusal
 from tests.contract.calls import ALL_METHODS, ALPHA, CALLS, make_call
+from tests.contract.conftest import Local
 from tests.simulator.lab import PATIENCE
-
-Local = Callable[[], AbstractAsyncContextManager[BackendApi]]
 
 
 @pytest.fixture

@@ -7,7 +7,7 @@ from contextlib import nullcontext
 import pytest
 
 from tests.contract.calls import ALL_METHODS, CALLS, CONSOLE_METHODS, make_call
-from tests.contract.test_local import Local
+from tests.contract.conftest import Local
 
 
 @pytest.mark.parametrize(("part", "name"), [method for method in ALL_METHODS if method not in CONSOLE_METHODS])

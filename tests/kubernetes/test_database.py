@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
@@ -16,18 +15,11 @@ import pytest
 from tests.kubernetes.applications import catalogued, pod
 from tests.kubernetes.lab import Lab, document
 from tests.kubernetes.ledger import Ledger
+from tests.kubernetes.ledger_backups import Backup, back_up, check, kubectl, restore
 
 pytestmark = pytest.mark.long
 
 SUBNET = "10.88.0.0/24"
-
-
-@dataclass(frozen=True, slots=True)
-class Backup:
-    """A backup with volumes, and the rows that were acknowledged before it began."""
-
-    file: Path
-    rows: frozenset[int]
 
 
 def deploy(lab: Lab, **fields: Any) -> None:
@@ -65,39 +57,6 @@ def ledger(years: Lab) -> Iterator[Ledger]:
 def older(years: Lab, ledger: Ledger) -> Backup:
     """From before everything that the tests do."""
     return back_up(years, ledger, "older")
-
-
-def back_up(lab: Lab, ledger: Ledger, name: str) -> Backup:
-    backup = Backup(lab.home / f"{name}.backup", frozenset(ledger.acknowledged))
-    lab.run("backup", "years", str(backup.file), "--volumes", "--passphrase-file", str(lab.home / "passphrase"))
-    ledger.wait_for_writes()
-    return backup
-
-
-def restore(lab: Lab, ledger: Ledger, backup: Backup, passphrase: Path) -> str:
-    """Only rows that were written after the backup may be lost, and the latest of them must be."""
-    latest = ledger.acknowledged[-1]
-    report = lab.run("restore", str(backup.file), "--yes", "--passphrase-file", str(passphrase))
-    missing = ledger.missing()
-    print(f"{len(backup.rows)} rows are in {backup.file.name}; {len(missing)} later ones are lost")
-    assert latest in missing
-    assert not missing & backup.rows
-    for number in missing:
-        ledger.acknowledged.remove(number)
-    return report
-
-
-def kubectl(lab: Lab, *words: str) -> str:
-    file = lab.home / "years.kubeconfig"
-    file.write_text(lab.run("kubeconfig", "years/alpha"))
-    return lab.kubectl(file, *words)
-
-
-def check(lab: Lab, ledger: Ledger) -> None:
-    """No row is missing, the Secret can be read, and a deployment has nothing to do."""
-    assert ledger.missing() == set()
-    assert kubectl(lab, "get", "secret", "till", "-o", "jsonpath={.data.code}") == "NDcxMQ=="
-    assert lab.plan("years") == []
 
 
 def check_older_database(lab: Lab, ledger: Ledger, report: str) -> None:

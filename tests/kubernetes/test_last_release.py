@@ -12,8 +12,8 @@ import pytest
 from tests.kubernetes.applications import catalogued, pod
 from tests.kubernetes.lab import Lab, document, public_url
 from tests.kubernetes.ledger import Ledger
+from tests.kubernetes.ledger_backups import back_up, check, kubectl, restore
 from tests.kubernetes.steady_requests import Requests
-from tests.kubernetes.test_database import back_up, check, kubectl, restore
 from tests.last_release import unpack_last_release
 
 pytestmark = pytest.mark.long

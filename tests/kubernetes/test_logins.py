@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import shlex
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
@@ -14,24 +13,11 @@ from tests.kubernetes.inventory_machines import Entry, machines
 from tests.kubernetes.lab import Lab, document, public_url
 from tests.kubernetes.metrics import check_metrics
 from tests.kubernetes.probes import fetch
+from tests.kubernetes.sudo_user import PASSPHRASE, PASSWORD, add_ada
 
 pytestmark = pytest.mark.long
 
 SUBNET = "10.82.0.0/24"
-PASSWORD, PASSPHRASE = "Käse 'n' $wine", "open sesame"
-
-_ADA = """set -e
-password=$(cat)
-export DEBIAN_FRONTEND=noninteractive
-apt-get update -q >/dev/null
-apt-get install -y -q --no-install-recommends sudo >/dev/null
-useradd --create-home --shell /bin/bash ada
-echo "ada:$password" | chpasswd
-echo "ada ALL=(ALL:ALL) ALL" >/etc/sudoers.d/ada
-install -d -o ada -m 700 /home/ada/.ssh
-install -o ada -m 600 /root/.ssh/authorized_keys /home/ada/.ssh/authorized_keys
-sed -i "1i echo Welcome to prod-7" /home/ada/.bashrc
-"""
 
 
 @pytest.fixture(scope="module")
@@ -42,10 +28,6 @@ def people(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[
         for entry in entries.values():
             add_ada(lab, entry)
         yield [_login(entry, home) for entry in entries.values()]
-
-
-def add_ada(lab: Lab, entry: Entry) -> None:
-    lab.shell(entry, f"printf %s {shlex.quote(PASSWORD)} | sh -c {shlex.quote(_ADA)}")
 
 
 def _login(entry: Entry, home: Path) -> Entry:

@@ -9,17 +9,16 @@ import time
 import urllib.request
 from collections.abc import Iterator
 from dataclasses import dataclass
-from pathlib import Path
 
 import pytest
 
 from tests.kubernetes.lab import Lab, document, public_url
+from tests.kubernetes.package_repository import REPOSITORY
 from tests.kubernetes.steady_requests import Requests
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(900)]
 
 NODES = ["kube-1", "kube-2", "kube-3", "gateway-1"]
-REPOSITORY = Path(__file__).with_name("repository.sh").read_text()
 
 
 @dataclass(frozen=True)

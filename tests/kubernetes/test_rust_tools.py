@@ -11,9 +11,9 @@ import pytest
 from tests.kubernetes.applications import pod
 from tests.kubernetes.inventory_machines import Entry, machines
 from tests.kubernetes.lab import Lab, document, public_url
+from tests.kubernetes.package_repository import REPOSITORY
 from tests.kubernetes.probes import curl, eventually
-from tests.kubernetes.test_logins import PASSWORD, add_ada
-from tests.kubernetes.test_operating_system import REPOSITORY
+from tests.kubernetes.sudo_user import PASSWORD, add_ada
 from tests.mirror.rust_tools import SYSTEM, VERSIONS
 
 pytestmark = [

@@ -20,8 +20,7 @@ from tests.kubernetes.served_site import FOLDER, NAME, SETTINGS, Site
 from tests.kubernetes.steady_requests import Requests
 from tests.object_store import ObjectStore, needs_store, store
 from tests.server.receiver import receiving
-from tests.server.serving import Server, until
-from tests.server.test_upkeep import metric
+from tests.server.serving import Server, metric, until
 from tests.simulator.home import Home
 
 __all__ = ["store"]

@@ -10,7 +10,7 @@ import time
 
 from tests.manual.pages import ROOT
 from tests.tui.driving import Driven, settled
-from tests.tui.test_snapshots import SCENES, console, sample_backend
+from tests.tui.scenes import SCENES, console, sample_backend
 from tui.app import GondolierApp
 
 IMAGES = ROOT / "docs/images"

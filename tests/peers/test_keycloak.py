@@ -17,8 +17,7 @@ import requests
 from core.cluster.spec.pki import Leaf, Pki
 from tests.peers.programs import keycloak, running
 from tests.ports import free_port
-from tests.server.serving import Server, until
-from tests.server.test_logins import make_due
+from tests.server.serving import Server, make_due, until
 from tests.simulator.forking import PATIENCE
 from tests.simulator.home import Home
 

@@ -10,7 +10,7 @@ import sys
 import time
 from collections.abc import AsyncIterator, Callable, Iterator, Sequence
 from contextlib import asynccontextmanager, contextmanager, nullcontext, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -22,7 +22,7 @@ from core.api.access import PINNED_NAME
 from core.api.backend import BackendApi
 from core.opening import open_for_command
 from core.remote.login.stored import Server as Address
-from core.remote.login.stored import ServerLogin, write_login
+from core.remote.login.stored import ServerLogin, require_login, write_login
 from core.server.state.state import State
 from core.server.state.tokens import Rights
 from core.simulator.client import Client
@@ -217,3 +217,13 @@ async def backend_of(home: Home) -> AsyncIterator[BackendApi]:
             patch.setenv(name, home.environ[name])
         async with open_for_command(None) as backend:
             yield backend
+
+
+def make_due(home: Path, *, ended: bool = False) -> None:
+    login = require_login(home)
+    write_login(home, replace(login, renew=0, expires=1 if ended else login.expires))
+
+
+def metric(api: Api, name: str) -> float:
+    lines = api.request("GET", "//metrics").text.splitlines()
+    return float(next(line for line in lines if line.startswith(f"gondolier_{name}")).rpartition(" ")[2])

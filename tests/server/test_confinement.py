@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import base64
 import json
 from pathlib import Path
 from typing import Any
@@ -11,6 +10,7 @@ import asyncssh
 import pytest
 
 from tests.server.conftest import DOCUMENT
+from tests.server.sent_password import encoded, password_in_cluster, with_password
 from tests.server.serving import LAB, Api, Server
 
 HOST_KEY = asyncssh.generate_private_key("ssh-ed25519").export_public_key().decode().strip()
@@ -65,10 +65,6 @@ REACHING: dict[str, tuple[dict[str, object], str]] = {
 """By the field that reaches out: a document, and the grant that allows it."""
 
 
-def encoded(secrets: dict[str, str]) -> dict[str, str]:
-    return {name: base64.b64encode(text.encode()).decode() for name, text in secrets.items()}
-
-
 def draft(name: str, fields: dict[str, object]) -> dict[str, Any]:
     text = json.dumps({"environment": name, "provider": SIMULATED} | fields, indent=1)
     return {"text": text, "secrets": encoded({"file:/sent/key": "key"})}
@@ -117,15 +113,6 @@ def test_nothing_leads_out_of_a_granted_directory(server: Server, admin: Api, pa
 def test_a_document_cannot_name_another_environment_than_its_request(server: Server) -> None:
     failure = server.caller("dev", "change", ["dev"])("PUT", "/environments/dev/draft", {"text": DOCUMENT}, status=422)
     assert failure["problems"][0]["field"] == "environment"
-
-
-def with_password(file: Path) -> str:
-    return DOCUMENT.replace("ports:", f"env: {{PASSWORD: {{kind: secret, file: {file}}}}}, ports:")
-
-
-def password_in_cluster(admin: Api) -> str:
-    (secret,) = admin("GET", "//clusters/lab/alpha/api/v1/namespaces/default/secrets")["items"]
-    return base64.b64decode(next(iter(secret["data"].values()))).decode()
 
 
 def test_a_secret_is_sent_used_and_never_returned(server: Server, admin: Api, tmp_path: Path) -> None:

@@ -13,11 +13,10 @@ from core.api.team.errors import NotAllowed
 from core.remote.login.logins import Logins
 from core.remote.login.stored import require_login
 from core.support.errors import Refusal, Trouble, Unreachable
+from tests.server.identity_providers import PROVIDERS, log_in, settings_for, stand_in
 from tests.server.provider import CLIENT
-from tests.server.serving import Api, Server
+from tests.server.serving import Api, Server, make_due
 from tests.server.stand_ins import SECRET, StandIn
-from tests.server.test_logins import make_due
-from tests.server.test_providers import PROVIDERS, log_in, settings_for, stand_in
 from tests.simulator.home import Home
 
 __all__ = ["stand_in"]

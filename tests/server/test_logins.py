@@ -17,12 +17,12 @@ import requests
 from core.api.team.interface import LoginRequest
 from core.cluster.spec.pki import Leaf, Pki
 from core.remote.login.logins import Logins
-from core.remote.login.stored import require_login, write_login
+from core.remote.login.stored import require_login
 from core.server.tls import own_fingerprint
 from core.support.errors import Refusal
 from tests.apiserver.issuer import issuing
 from tests.server.provider import CLIENT, Provider
-from tests.server.serving import Api, Server, serving, until
+from tests.server.serving import Api, Server, make_due, serving, until
 from tests.simulator.home import Home
 
 ADA = {"sub": "1", "preferred_username": "ada", "groups": ["dev"]}
@@ -74,11 +74,6 @@ def log_in(server: Server, home: Path, **fields: object) -> Logins:
     request = replace(LoginRequest(server.url, fingerprint=own_fingerprint(server.certificate.parent)), **fields)  # type: ignore[arg-type]
     logins.log_in(request, lambda line: None, lambda fingerprint: False)
     return logins
-
-
-def make_due(home: Path, *, ended: bool = False) -> None:
-    login = require_login(home)
-    write_login(home, replace(login, renew=0, expires=1 if ended else login.expires))
 
 
 def test_the_first_administrator_logs_in_as_the_server_says(tmp_path: Path) -> None:

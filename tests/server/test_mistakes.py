@@ -7,8 +7,7 @@ import json
 
 import pytest
 
-from tests.server.serving import LAB, Api, Server
-from tests.server.test_upkeep import metric
+from tests.server.serving import LAB, Api, Server, metric
 from tests.simulator.home import document
 
 JSON = "application/json"

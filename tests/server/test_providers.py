@@ -3,86 +3,21 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
-from core.api.team.interface import LoginRequest
 from core.remote.login.logins import Logins
 from core.remote.login.stored import require_login
-from core.server.tls import own_fingerprint
 from core.support.errors import Refusal
-from tests.apiserver.issuer import issuing
-from tests.manual.pages import PAGES, table_rows
+from tests.manual.pages import table_rows
 from tests.ports import free_port
-from tests.server.provider import CLIENT
-from tests.server.serving import Server
-from tests.server.stand_ins import SECRET, Habits, StandIn
-from tests.server.test_logins import make_due
+from tests.server.identity_providers import PAGE, PROVIDERS, log_in, settings_for, stand_in
+from tests.server.serving import Server, make_due
+from tests.server.stand_ins import StandIn
 
-PAGE = PAGES["docs/reference/identity-providers.md"]
-
-ROLE = '\n[[server.roles]]\ngroup = "operators"\nenvironments = ["lab"]\nrole = "operate"\n'
-
-_FIXED = r"http://localhost:8250/callback"
-_PROFILE = {"openid": {"sub": "1"}, "profile": {"preferred_username": "ada"}}
-_EMAIL = {"email": "Ada@example.org", "email_verified": True}
-
-PROVIDERS = {
-    "Entra ID": Habits(
-        _PROFILE | {"openid": {"sub": "1", "oid": "2", "_claim_names": {"groups": "src1"}}},
-        redirect=r"http://localhost(:\d+)?/?",
-        other_scopes=("User.Read", "GroupMember.Read.All"),
-        graph_groups=(*map(str, range(200)), "operators"),
-    ),
-    "Google": Habits(
-        {"openid": {"sub": "2"}, "email": _EMAIL},
-        refresh_scope="openid",
-        secret_by="post",
-        page_field="verification_url",
-    ),
-    "Okta": Habits(_PROFILE, _FIXED, userinfo={"groups": {"groups": ["operators"]}}, renews_only_named_scopes=True),
-    "Auth0": Habits(
-        {"openid": {"sub": "auth0|1", "https://example.org/roles": ["operators"]}, "profile": {"nickname": "ada"}},
-        redirect=_FIXED,
-        issuer_ending="/",
-    ),
-    "GitLab": Habits(
-        {"openid": {"sub": "1", "preferred_username": "ada", "groups_direct": ["operators"]}},
-        redirect=r"http://127\.0\.0\.1:8250/callback",
-        refresh_scope="openid",
-        page_field="",
-    ),
-    "Dex": Habits({"openid": {"sub": "CgEx"}, "email": _EMAIL, "groups": {"groups": ["operators"]}}),
-    "Keycloak": Habits(_PROFILE | {"openid": {"sub": "1", "groups": ["operators"]}}, refresh_scope="openid"),
-}
-
-
-@pytest.fixture(scope="module")
-def stand_in(tmp_path_factory: pytest.TempPathFactory) -> Iterator[StandIn]:
-    with issuing(tmp_path_factory.mktemp("issuer")) as issuer, pytest.MonkeyPatch.context() as patch:
-        stand_in = StandIn(issuer)
-        patch.setattr("webbrowser.open", stand_in.browse)
-        yield stand_in
-
-
-def settings_for(name: str, stand_in: StandIn, directory: Path) -> str:
-    """Those of the manual, with the stand-in's address and client."""
-    (secret := directory / "client-secret").write_text(SECRET)
-    text = PAGE.split(f"\n## {name}\n")[1].split("```toml\n")[1].split("```")[0]
-    for setting, value in {"issuer": stand_in.url, "client_id": CLIENT, "client_secret_file": secret}.items():
-        text = re.sub(rf"(?m)^{setting} = .*", f'{setting} = "{value}"', text)
-    return f'{text}ca = "{stand_in.issuer.ca}"\n{ROLE}'
-
-
-def log_in(server: Server, home: Path, *, device: bool = False) -> list[str]:
-    """The lines that it has told."""
-    lines: list[str] = []
-    request = LoginRequest(server.url, fingerprint=own_fingerprint(server.certificate.parent), device=device)
-    Logins(home).log_in(request, lines.append, bool)
-    return lines
+__all__ = ["stand_in"]
 
 
 def test_the_manual_has_a_row_for_each() -> None:

@@ -15,8 +15,7 @@ from core.simulator.client import Client
 from core.store.store import Store
 from tests.server.commands import answer, gondolier
 from tests.server.receiver import receiving
-from tests.server.serving import LAB, Server, serving, until
-from tests.server.test_upkeep import metric
+from tests.server.serving import LAB, Server, metric, serving, until
 from tests.simulator.admin_lab import AdminLab
 from tests.simulator.applications.documents import CLUSTER, application, document, pod, port
 

@@ -14,8 +14,8 @@ import pytest
 
 from tests.server.commands import PASSPHRASE, answer, gondolier
 from tests.server.receiver import receiving
-from tests.server.serving import LAB, Api, Server, until
-from tests.server.test_confinement import encoded, password_in_cluster, with_password
+from tests.server.sent_password import encoded, password_in_cluster, with_password
+from tests.server.serving import LAB, Api, Server, metric, until
 
 SETTINGS = """
 [server]
@@ -38,11 +38,6 @@ def signed_after_a_failure() -> Callable[[Message, bytes], bool]:
 def configure(server: Server, directory: Path, url: str) -> None:
     (directory / "passphrase").write_text(PASSPHRASE)
     server.configure(SETTINGS.format(url=url, directory=directory))
-
-
-def metric(api: Api, name: str) -> float:
-    lines = api.request("GET", "//metrics").text.splitlines()
-    return float(next(line for line in lines if line.startswith(f"gondolier_{name}")).rpartition(" ")[2])
 
 
 @pytest.mark.timeout(300)

@@ -6,7 +6,7 @@ import ast
 import re
 from collections.abc import Iterator
 
-from tests.unit.test_structure import sources
+from tests.unit.source_files import sources
 
 _ADVICE = re.compile(
     r"(?:^|[,;:–] |\b(?:or|then|and) )(?:delete|destroy|remove|uninstall|wipe) (?:it|them|the|this|all|one|those)\b"

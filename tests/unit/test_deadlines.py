@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import itertools
-import selectors
-from collections.abc import Callable, Coroutine, Iterable
-from typing import Any
+from collections.abc import Iterable
 
 import msgspec
 import pytest
@@ -17,38 +15,7 @@ from core.kube.objects.pod_progress import is_pulling, stages_reached
 from core.kube.rows import EventRow, PodRow
 from core.support.deadlines import Deadline, Figures, Measure, Records, moved, turn_at, watching
 from core.support.errors import Unreachable
-
-
-class _SkippingSelector(selectors.DefaultSelector):
-    now = 0.0
-
-    def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
-        assert timeout is not None, "it would wait for ever"
-        self.now += timeout
-        return super().select(0)
-
-
-def ending(work: Callable[[], Coroutine[Any, Any, object]]) -> tuple[str, int]:
-    """How and when work ends within a deadline of 60 s, on a loop that skips all waiting."""
-    selector = _SkippingSelector()
-
-    class Loop(asyncio.SelectorEventLoop):
-        def time(self) -> float:
-            return selector.now
-
-    async def main() -> str:
-        try:
-            async with Deadline(60):
-                await work()
-        except TimeoutError:
-            return "expired"
-        return "done"
-
-    loop = Loop(selector)
-    try:
-        return loop.run_until_complete(main()), round(selector.now)
-    finally:
-        loop.close()
+from tests.unit.skipping_loop import ending
 
 
 def showing(values: Iterable[float]) -> Measure:

@@ -8,7 +8,7 @@ import subprocess
 import sys
 from collections.abc import Iterator
 
-from tests.unit.test_structure import ROOT, sources
+from tests.unit.source_files import ROOT, sources
 
 _RACE = """
 import msgspec, threading, time

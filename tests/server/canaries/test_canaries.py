@@ -20,8 +20,8 @@ from tests.releases import needs_helm
 from tests.server.bodies import in_base64
 from tests.server.canaries.birds import Aviary, canary
 from tests.server.canaries.world import NAMES, SECRETS, World, world_in
+from tests.server.routes import ROUTES, E, application_routes, socket_status
 from tests.server.serving import Api, until
-from tests.server.test_routes import ROUTES, E, application_routes, socket_status
 
 pytestmark = [needs_helm, pytest.mark.long, pytest.mark.timeout(1800)]
 

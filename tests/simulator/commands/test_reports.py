@@ -22,8 +22,7 @@ from tests.manual.pages import ROOT, section
 from tests.server.commands import TEAM_COMMANDS
 from tests.simulator.home import Home, document
 from tests.simulator.lab import deployed
-from tests.unit.cli.test_habits import WITHOUT_JSON
-from tests.unit.cli.walking import COMMANDS
+from tests.unit.cli.walking import COMMANDS, WITHOUT_JSON
 
 DOCUMENT = (
     document(workers=1, gateways=1, replicas=2)

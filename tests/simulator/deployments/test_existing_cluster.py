@@ -21,7 +21,7 @@ from core.store.store import Store
 from core.support.errors import Refusal, Trouble
 from tests.simulator.lab import Lab, is_ready
 from tests.simulator.live.targeting import guarding
-from tests.unit.workloads.test_catalogue_additions import CHOSEN
+from tests.unit.workloads.catalogue_choices import CHOSEN
 
 CLUSTER = """
   - {kind: KubernetesCluster, name: alpha, version: "1.36", workers: {count: 1, max: 2}, gateways: {count: 1, max: 1}}

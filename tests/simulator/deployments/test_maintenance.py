@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import AsyncIterator
-from datetime import timedelta
 from pathlib import Path
 
 import pytest
@@ -19,6 +18,7 @@ from core.store.keys import keys_directory
 from core.store.store import Store
 from core.support.errors import Refusal
 from tests.simulator.admin_lab import AdminLab
+from tests.simulator.deployments.due_certificates import make_due
 from tests.simulator.home import document
 from tests.simulator.lab import Lines
 
@@ -50,12 +50,6 @@ async def test_maintenance_renews_saves_and_checks(lab: AdminLab, monkeypatch: p
         ]
     assert len(list((lab.home / "snapshots" / "lab").iterdir())) == 1
     assert await lab.plan() == []
-
-
-async def make_due(lab: AdminLab, monkeypatch: pytest.MonkeyPatch) -> None:
-    with monkeypatch.context() as patched:
-        patched.setattr(pki, "LEAF_LIFE", timedelta(days=80))
-        await lab.expire()
 
 
 def saved(report: Lines) -> bool:

@@ -12,7 +12,7 @@ from core.store.store import Store
 from core.support.errors import Refusal
 from tests.simulator.admin_lab import AdminLab
 from tests.simulator.applications.documents import CLUSTER, application, document, pod
-from tests.simulator.deployments.test_maintenance import make_due
+from tests.simulator.deployments.due_certificates import make_due
 from tests.simulator.lab import Lines
 
 ALONE = CLUSTER | {"workers": {"count": 0, "files": [{"path": "/etc/site", "content": "x"}]}, "gateways": {"count": 0}}

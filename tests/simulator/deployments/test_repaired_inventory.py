@@ -9,7 +9,7 @@ import pytest
 from core.api.home.foreground import Outcome
 from core.backend.runs.repair import MachineRepair
 from core.support.errors import Refusal
-from tests.simulator.deployments.test_exchanged_machines import Site, is_retired, site
+from tests.simulator.deployments.inventory_site import Site, is_retired, site
 
 __all__ = ["site"]
 

@@ -14,7 +14,7 @@ from core.simulator.machine.machine import Machine
 from core.simulator.programs.docker import engine_of
 from core.simulator.world import World
 from core.support.errors import Refusal
-from tests.simulator.docker.test_ownership import theirs
+from tests.simulator.docker.foreign import theirs
 from tests.simulator.inventory_lab import InventoryLab, use_fake_artifacts
 from tests.simulator.keys import Keys
 from tests.simulator.lab import Lab

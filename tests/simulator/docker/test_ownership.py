@@ -24,6 +24,7 @@ from core.workloads.docker.logs import host_log
 from core.workloads.docker.removal import remove_containers
 from core.workloads.docker.steps import standalone_host
 from tests.simulator.docker.box import Box, box
+from tests.simulator.docker.foreign import theirs
 
 __all__ = ["box"]
 
@@ -35,16 +36,6 @@ OTHER = WEB | {"name": "other"}
 
 FILTERS = {("CONTAINER", "label")}
 """The filters that the product uses; the tests fail for any other, which must then be added here."""
-
-
-async def theirs(engine: Engine, name: str, **marks: str) -> str:
-    """A running foreign container, and a volume with the same name."""
-    engine.images.add("redis:7")
-    mounts = [{"Type": "volume", "Source": name, "Target": "/data"}]
-    labels = {key: value for key, value in marks.items() if value}
-    container = engine.create(name, {"Image": "redis:7", "Labels": labels, "HostConfig": {"Mounts": mounts}})
-    await engine.start(container)
-    return container.id
 
 
 def state(engine: Engine, containers: Sequence[str]) -> list[Any]:

@@ -11,7 +11,7 @@ from core.cluster.spec.blueprint import Quirks
 from core.model.schema.registry import Registry
 from core.support.errors import Refusal
 from tests.simulator.docker.box import Box, box
-from tests.simulator.docker.test_ownership import theirs
+from tests.simulator.docker.foreign import theirs
 
 __all__ = ["box"]
 

@@ -22,7 +22,7 @@ from core.simulator.machine.machine import Machine
 from core.simulator.network.routes import open_pod_network
 from tests.simulator.conftest import Maker
 from tests.simulator.kubernetes.serving import Served, serving
-from tests.simulator.network.test_routes import endpoints, pod, run, service
+from tests.simulator.network.objects import endpoints, pod, run, service
 
 PORT, OTHER = 18081, 18082
 

@@ -14,8 +14,8 @@ from core.kube.client.errors import Conflict, Forbidden, NamespaceTerminating
 from core.kube.client.http_client import open_client
 from core.support.errors import Refusal, Trouble
 from tests.simulator.kubernetes.kubelets import run_pod
+from tests.simulator.kubernetes.manifests import deployment
 from tests.simulator.kubernetes.serving import Served, serving
-from tests.simulator.kubernetes.test_product_client import deployment
 
 Object = dict[str, Any]
 

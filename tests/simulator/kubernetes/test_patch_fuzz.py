@@ -17,8 +17,8 @@ from core.simulator.kubernetes.patching.patch import APPLY_PATCH, JSON_PATCH, ME
 from core.simulator.kubernetes.validation.rules import validate
 from core.simulator.kubernetes.validation.schemas import check_schema
 from tests.simulator.kubernetes.kubelets import run_pod
+from tests.simulator.kubernetes.manifests import deployment
 from tests.simulator.kubernetes.serving import Served, serving
-from tests.simulator.kubernetes.test_product_client import deployment
 
 Object = dict[str, Any]
 

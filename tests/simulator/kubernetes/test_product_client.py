@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import pytest
 
 from core.kube.client import paths
@@ -13,16 +11,8 @@ from core.kube.client.watch import Added, Deleted, Modified, Synced, watch
 from core.kube.rows import DeploymentRow, PodRow
 from core.support.errors import Refusal, Trouble
 from tests.simulator.kubernetes.kubelets import run_pod
+from tests.simulator.kubernetes.manifests import deployment
 from tests.simulator.kubernetes.serving import Served
-
-Object = dict[str, Any]
-
-
-def deployment(name: str, replicas: int = 2, image: str = "nginx:1.29") -> Object:
-    template = {"metadata": {"labels": {"app": name}}, "spec": {"containers": [{"name": "main", "image": image}]}}
-    spec = {"replicas": replicas, "selector": {"matchLabels": {"app": name}}, "template": template}
-    metadata = {"name": name, "namespace": "default"}
-    return {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": spec}
 
 
 async def test_apply_creates_then_changes_then_does_nothing(cluster: Cluster, served: Served) -> None:

@@ -10,7 +10,7 @@ from core.api.tables import TableQuery
 from core.kube.client.api import Cluster
 from core.kube.listings.listing import Listing
 from core.simulator.kubernetes.objects import Objects
-from tests.simulator.live.test_comparing import ONE, TWO, Clusters, clusters
+from tests.simulator.live.several_clusters import ONE, TWO, Clusters, clusters
 
 __all__ = ["clusters"]
 

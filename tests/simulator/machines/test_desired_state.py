@@ -7,7 +7,6 @@ from collections.abc import Iterator
 
 import pytest
 
-from core.engine.step import Level
 from core.machines.apply_state import apply_state
 from core.machines.artifacts import Artifacts
 from core.machines.difference import diff
@@ -15,34 +14,13 @@ from core.machines.facts import gather
 from core.machines.packages import install
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.connections import Connections
-from core.machines.state import DesiredState, Directory, File, Unit
+from core.machines.state import DesiredState, File, Unit
 from core.machines.steps import machine_step
 from core.simulator.machine.machine import Machine
 from core.simulator.world import World
 from core.support.errors import Transient, Trouble
 from tests.simulator import app
-
-UNIT_FILE = "/etc/systemd/system/app.service"
-
-
-def quiet(text: str, level: Level = "info") -> None:
-    """Discard a reported line."""
-
-
-def wish(text: str = "", conf: bytes = b"one", **unit: str) -> DesiredState:
-    """The desired state: a daemon with a configuration file."""
-    return DesiredState(
-        packages=("socat", "kmod"),
-        modules=("br_netfilter",),
-        sysctls={"net.bridge.bridge-nf-call-iptables": "1", "net.ipv4.ip_forward": "1"},
-        directories=(Directory("/etc/app", 0o700),),
-        files=(
-            File("/etc/app/conf", conf),
-            File("/opt/app/app", (text or "runs").encode(), 0o755),
-            File(UNIT_FILE, app.unit_text("app", Type="notify", **unit).encode()),
-        ),
-        units=(Unit("app.service", reads=("/etc/app/conf", UNIT_FILE)),),
-    )
+from tests.simulator.machines.sample_state import quiet, wish
 
 
 @pytest.fixture(autouse=True)

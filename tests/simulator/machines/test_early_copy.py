@@ -15,9 +15,11 @@ from core.machines.directory_trees import Tree, find_trees, tree_digest
 from core.machines.early_copy import EarlyCopy, early_directory
 from core.machines.ssh.connection import Connection
 from core.machines.tree_listing import BLOCK, Entry, difference
-from tests.simulator.machines.test_trees import HERE, pytestmark, source
+from tests.simulator.machines.local_trees import HERE, needs_root, source
 
-__all__ = ["pytestmark", "source"]
+__all__ = ["source"]
+
+pytestmark = needs_root
 
 
 def overwrite(file: Path, offset: int) -> None:

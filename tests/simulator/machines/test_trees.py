@@ -2,61 +2,21 @@
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import os
 import socket
-from collections.abc import AsyncGenerator
 from pathlib import Path
-from typing import cast
 
 import pytest
 
 from core.machines import directory_trees
 from core.machines.ssh.connection import Connection
-from core.machines.ssh.login_shell import Chunks, prepend_script
 from core.support.errors import Trouble
-from core.support.programs import Completed
+from tests.simulator.machines.local_trees import HERE, needs_root, source
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="only root can keep the owners of files")
+__all__ = ["source"]
 
-
-class LocalShell:
-    """Runs a connection's commands in this computer's shell."""
-
-    name = "here"
-
-    async def _run(self, command: str, given: bytes) -> tuple[int, bytes, bytes]:
-        pipe = asyncio.subprocess.PIPE
-        process = await asyncio.create_subprocess_exec("sh", "-c", command, stdin=pipe, stdout=pipe, stderr=pipe)
-        out, errors = await process.communicate(given)
-        return await process.wait(), out, errors
-
-    async def feed(self, command: str, pieces: Chunks, *, timeout: float) -> Completed:
-        status, out, errors = await self._run(command, b"".join([piece async for piece in prepend_script(b"", pieces)]))
-        return Completed(status, out.decode(), errors.decode())
-
-    async def receive(self, command: str) -> AsyncGenerator[bytes, None]:
-        status, out, errors = await self._run(command, b"")
-        assert status == 0, errors
-        yield out
-
-
-HERE = cast("Connection", LocalShell())
-
-
-@pytest.fixture
-def source(tmp_path: Path) -> Path:
-    """A tree with what a simulated machine can hold."""
-    root = tmp_path / "source"
-    (root / "base dir/empty").mkdir(parents=True)
-    (root / "base dir/täble\n1").write_bytes(b"rows" * 300_000)
-    (root / "base").write_text("one")
-    (root / "link").symlink_to("/nowhere")
-    (root / "base").chmod(0o4750)
-    os.chown(root, 70, 71)
-    root.chmod(0o700)
-    return root
+pytestmark = needs_root
 
 
 async def test_a_copy_keeps_owners_links_and_holes(source: Path, tmp_path: Path) -> None:

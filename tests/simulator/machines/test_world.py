@@ -19,7 +19,7 @@ from core.simulator.world import World
 from tests.simulator import app
 from tests.simulator.conftest import Maker
 from tests.simulator.keys import Keys
-from tests.simulator.machines.test_desired_state import quiet, wish
+from tests.simulator.machines.sample_state import quiet, wish
 
 
 @pytest.fixture(autouse=True)

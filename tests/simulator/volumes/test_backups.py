@@ -19,13 +19,12 @@ from core.kube.client import paths
 from core.simulator.client import Client
 from core.store import sealed
 from core.store.store import Store
-from core.support.errors import Trouble
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, application, document, host, pod
 from tests.simulator.lab import PATIENCE, Lab
-from tests.simulator.volumes.container_shell import in_container, in_pod, observed
+from tests.simulator.volumes.backed_up_data import DATA, in_both, interrupted
+from tests.simulator.volumes.container_shell import observed
 
-DATA = {"/data": {"kind": "claim", "claim": "ledger", "size": "1Gi"}}
 DOCUMENT = document(CLUSTER, pod("db", application("main", volumes=DATA)), host(application("store", volumes=DATA)))
 
 
@@ -53,16 +52,6 @@ def run(home: Path, *words: str | Path, answer: str = "", code: int = 0) -> str:
     return done.output
 
 
-def in_both(home: Path, script: str) -> list[str]:
-    """The output of a script in the pod and in the container."""
-
-    async def inside(lab: Lab) -> list[str]:
-        return [await in_pod(lab, "id=db", script), await in_container(lab, "store", script)]
-
-    with Store(home) as store:
-        return asyncio.run(inside(Lab(home, store)))
-
-
 def assert_settled(home: Path) -> None:
     """A deployment has nothing to do, and no copy is left beside a volume."""
 
@@ -82,10 +71,6 @@ def assert_settled(home: Path) -> None:
 
 def status(home: Path) -> Any:
     return json.loads(run(home, "status", "lab", "--json"))["components"]
-
-
-async def interrupted(*arguments: Any) -> None:
-    raise Trouble("interrupted")
 
 
 def test_maintain_keeps_backups_that_open(home: Path, shelf: Path) -> None:

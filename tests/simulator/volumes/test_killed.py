@@ -3,61 +3,37 @@
 from __future__ import annotations
 
 import random
-from collections.abc import AsyncIterator, Iterable
-from pathlib import Path
+from collections.abc import Iterable
 
 import pytest
 
-from core.cluster.volumes.local import local_volumes
-from core.store.store import Store
-from tests.simulator.applications.documents import CLUSTER, application, document, pod
 from tests.simulator.crash.lab import CrashLab
 from tests.simulator.crash.points import Point
-from tests.simulator.volumes.container_shell import in_pod, observed
+from tests.simulator.volumes.container_shell import in_pod
+from tests.simulator.volumes.moving_claims import DOCUMENT, crashing, deploy_without_loss, node_of_claims
 
-CLAIMS = {f"/{name}": {"kind": "claim", "claim": name, "size": "1Gi"} for name in ("ledger", "log")}
-DOCUMENT = document(CLUSTER | {"workers": {"count": 2, "max": 2}}, pod("db", application("main", volumes=CLAIMS)))
-
-
-@pytest.fixture
-async def crashing(home: Path) -> AsyncIterator[CrashLab]:
-    with Store(home) as store:
-        yield CrashLab(home, store)
-
-
-async def _node(lab: CrashLab) -> str:
-    """The node of both claims."""
-    async with observed(lab) as context:
-        (node,) = {volume.node for volume in await local_volumes(await context.api("alpha")())}
-    return node
-
-
-async def _deploy(lab: CrashLab, text: str | None) -> None:
-    outcome = await lab.deploy(text)
-    assert outcome.good, "\n".join([*lab.report.texts, outcome.message])
-    assert not [line for line in lab.report.texts if "lost for good" in line or "starts empty" in line]
-    assert await lab.plan() == []
+__all__ = ["DOCUMENT", "crashing"]
 
 
 async def _waits(lab: CrashLab, action: str) -> int:
     """How often an undisturbed move waits."""
-    node = await _node(lab)
+    node = await node_of_claims(lab)
     waits = (await lab.counted(f"{node}/{action}"))[f"alpha/{node}/move-data"]
-    await _deploy(lab, DOCUMENT)
+    await deploy_without_loss(lab, DOCUMENT)
     return waits
 
 
 async def _survives(lab: CrashLab, action: str, waits: Iterable[int]) -> None:
     """After every other kill, the document gets its machine back before the next run."""
     for number, wait in enumerate(waits):
-        node = await _node(lab)
+        node = await node_of_claims(lab)
         await in_pod(lab, "id=db", f"echo {wait} > /ledger/f; echo {action} > /log/f")
         print(f"{action} of {node} is killed at wait {wait}")
         await lab.killed(f"{node}/{action}", Point(f"alpha/{node}/move-data", "inside", wait))
-        await _deploy(lab, DOCUMENT if number % 2 else None)
+        await deploy_without_loss(lab, DOCUMENT if number % 2 else None)
         assert await in_pod(lab, "id=db", "cat /ledger/f /log/f") == f"{wait}\n{action}\n"
         if len(await lab.machines()) < 4:
-            await _deploy(lab, DOCUMENT)
+            await deploy_without_loss(lab, DOCUMENT)
 
 
 async def test_a_move_that_is_killed(crashing: CrashLab, chance: random.Random) -> None:

@@ -11,7 +11,7 @@ from core.environment.backups.volumes import restore_steps
 from tests.simulator.applications.documents import Part, application, document, host, pod
 from tests.simulator.lab import deployed
 from tests.simulator.scenario import Scenario
-from tests.simulator.volumes.test_backups import DATA, in_both, interrupted
+from tests.simulator.volumes.backed_up_data import DATA, in_both, interrupted
 
 CLUSTER = {"kind": "KubernetesCluster", "name": "alpha", "version": "1.35", "network": "flannel"}
 DATABASE: Part = {"volumes": DATA, "env": {"PASSWORD": {"kind": "generated"}}}

@@ -9,7 +9,7 @@ import pytest
 from core.api.objects import Target
 from core.cli.k9s.names import key_of
 from core.kube.tables.kinds import POD
-from tests.tui.actions.test_user_commands import on_a_pod
+from tests.tui.actions.user_commands import on_a_pod
 from tests.tui.driving import Driven, dialog, text_of
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import ALPHA

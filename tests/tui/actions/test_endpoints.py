@@ -11,17 +11,11 @@ from core.api.status import EndpointStatus
 from core.api.views import Reachability
 from core.operations.endpoints import reachability
 from core.support.errors import Trouble
+from tests.tui.actions.endpoints import open_endpoints
 from tests.tui.conftest import Open
-from tests.tui.driving import Driven
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import ENDPOINTS
 from tui.objects.endpoint_table import EndpointRow, endpoint_table
-
-
-async def open_endpoints(driven: Driven, *line: str) -> None:
-    await driven.select(*line)
-    await driven.press("2", "tab")
-    await driven.until(lambda: "203.0.113.20" in driven.content)
 
 
 async def test_a_port_has_one_row_and_its_other_scopes_on_request(console: Open) -> None:

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Sequence
-from contextlib import asynccontextmanager
+from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
@@ -13,7 +12,8 @@ from core.api.objects import Target
 from core.api.operations import Unconfirmed
 from core.kube.tables.kinds import CLAIM
 from core.model.schema.guardrails import Guardrail, Guardrails
-from tests.tui.driving import Driven, text_of, until
+from tests.tui.actions.user_commands import on_a_pod
+from tests.tui.driving import text_of, until
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import landscape
 from tests.tui.fakes.live_data import listings
@@ -76,31 +76,6 @@ def test_a_wrong_command_is_reported_and_the_others_stay(tmp_path: Path, wrong: 
     preferences = read_preferences(tmp_path / "config.toml")
     assert f"commands[2]: {error}" in preferences.error
     assert len(preferences.commands) == 1
-
-
-WIPE = """
-[[commands]]
-key = "f9"
-title = "Wipe"
-run = "echo wiped $NAME"
-page = true
-confirm = true
-dangerous = true
-"""
-
-
-@asynccontextmanager
-async def on_a_pod(fake: FakeBackend, directory: Path, settings: str = WIPE) -> AsyncIterator[Driven]:
-    (directory / "config.toml").write_text(settings)
-    fake.live.listings = listings()
-    app = GondolierApp(fake.connect, environ={"GONDOLIER_CONFIG": str(directory / "config.toml")})
-    async with app.run_test(size=(120, 30)) as pilot:
-        driven = Driven(app, pilot, fake)
-        await driven.until(lambda: "alpha" in driven.tree and app.main.actions._command_keys is not None)
-        await driven.select("lab", "alpha")
-        await driven.press("3", "tab")
-        await driven.until(lambda: bool(app.main.chosen))
-        yield driven
 
 
 async def test_a_command_asks_and_runs_once(fake: FakeBackend, tmp_path: Path) -> None:

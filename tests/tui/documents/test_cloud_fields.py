@@ -8,7 +8,7 @@ from dataclasses import replace
 from core.api.home.choices import CloudChoices, Flavor, Image, Quota
 from core.support.errors import Refusal
 from tests.tui.conftest import Open
-from tests.tui.documents.test_documents import about, go_to, opened
+from tests.tui.documents.forms import about, go_to, opened
 from tests.tui.driving import text_of
 from tests.tui.fakes.backend import FakeBackend
 from tui.documents.cloud_fields import field_note, project_of

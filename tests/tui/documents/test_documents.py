@@ -14,7 +14,8 @@ from core.model.document import DocumentError, parse
 from core.support.errors import Trouble
 from tests.tui.actions.helpers import fake_editor
 from tests.tui.conftest import Open
-from tests.tui.driving import Driven, dialog, text_of
+from tests.tui.documents.forms import about, entry, go_to, opened
+from tests.tui.driving import dialog, text_of
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.documents import SAMPLE
 from tests.tui.screens import form_text, run_command, wait_for_main_screen
@@ -24,29 +25,10 @@ from tui.dialogs.text import TextScreen
 from tui.documents.document_form import DocumentForm, problem_of, problems_by_path
 from tui.documents.document_lines import about_lines, entry_line, form_heading
 from tui.documents.document_screen import DocumentScreen
-from tui.documents.form_entries import FormEntry
 from tui.widgets.glyphs import UNICODE
 from tui.widgets.line_view import LineView
 from tui.widgets.notice_line import NoticeLine
 from tui.widgets.text import plain
-
-
-async def opened(driven: Driven) -> DocumentScreen:
-    """Wait until the form is open and validated."""
-    await driven.until(lambda: isinstance(driven.app.screen, DocumentScreen))
-    screen = driven.app.screen
-    assert isinstance(screen, DocumentScreen)
-    await driven.until(lambda: "no errors" in text_of(screen.query_one("#form-heading", LineView)))
-    return screen
-
-
-def go_to(screen: DocumentScreen, title: str) -> None:
-    """Move the cursor to a field."""
-    screen.view.cursor = next(number for number, entry in enumerate(screen.entries) if entry.title == title)
-
-
-def about(screen: DocumentScreen) -> str:
-    return text_of(screen.query_one("#form-about", LineView))
 
 
 async def test_a_field_is_validated_while_typing_and_saved(console: Open, fake: FakeBackend) -> None:
@@ -219,10 +201,6 @@ async def test_an_unreadable_document_is_reported(console: Open, fake: FakeBacke
 
 
 # Without an app
-
-
-def entry(form: DocumentForm, title: str) -> FormEntry:
-    return next(candidate for candidate in form.entries if candidate.title == title)
 
 
 def test_a_form_shows_the_values_of_its_document() -> None:

@@ -7,7 +7,7 @@ from dataclasses import replace
 from core.api.home.documents import SavedDraft
 from core.api.home.runs import Preview
 from tests.tui.conftest import Open
-from tests.tui.documents.test_documents import opened
+from tests.tui.documents.forms import opened
 from tests.tui.driving import Driven, dialog, text_of
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.documents import SAMPLE

@@ -12,7 +12,7 @@ from pydantic import BaseModel, TypeAdapter
 from core.model.document import parse
 from core.model.schema.declaration import Declaration
 from tests.tui.conftest import Open
-from tests.tui.documents.test_documents import about, entry, go_to, opened
+from tests.tui.documents.forms import about, entry, go_to, opened
 from tests.tui.fakes.documents import SAMPLE
 from tui.documents.document_form import DocumentForm
 from tui.documents.document_lines import about_lines

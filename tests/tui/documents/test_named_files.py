@@ -6,7 +6,7 @@ from pathlib import Path
 
 from core.model.problem import Problem
 from tests.tui.conftest import Open
-from tests.tui.documents.test_documents import opened
+from tests.tui.documents.forms import opened
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.screens import run_command
 from tests.unit.attachments.project import config_map, naming

@@ -6,6 +6,7 @@ from core.api.logs import LogQuery
 from tests.tui.driving import Driven
 from tests.tui.fakes.backend import FakeBackend
 from tui.logs.log_lines import LogLines
+from tui.widgets.search_query import parse_query
 
 WEB = ("lab", "alpha", "web")
 
@@ -25,3 +26,9 @@ def query_of(fake: FakeBackend) -> LogQuery:
     query = fake.live.called("logs")[-1][1]
     assert isinstance(query, LogQuery)
     return query
+
+
+def matching_lines(query: str, *texts: str) -> list[int]:
+    parsed = parse_query(query)
+    assert parsed is not None
+    return parsed.matching_lines(texts, 0)

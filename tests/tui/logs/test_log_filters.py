@@ -10,8 +10,7 @@ import pytest
 from tests.tui.conftest import Open
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import X2, record
-from tests.tui.logs.helpers import WEB, log_of, open_logs
-from tests.tui.logs.test_log_models import matching_lines
+from tests.tui.logs.helpers import WEB, log_of, matching_lines, open_logs
 from tui.dialogs.text import TextScreen
 from tui.logs.buffer import LogBuffer, LogEntry
 from tui.logs.line_style import LineStyle

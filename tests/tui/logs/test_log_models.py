@@ -11,6 +11,7 @@ from hypothesis import strategies as st
 
 from core.api.logs import LogQuery, LogSource
 from tests.tui.fakes.data import ALPHA, LOG, NOON, X2, record
+from tests.tui.logs.helpers import matching_lines
 from tui.logs.buffer import LogBuffer, LogEntry
 from tui.logs.feed import SINCE, LogFeed
 from tui.logs.heading import LogStatus, log_heading, no_heading
@@ -34,12 +35,6 @@ def buffer_with(*texts: str, limit: int = 1000) -> LogBuffer:
     buffer = LogBuffer(limit)
     buffer.extend(lines(*texts))
     return buffer
-
-
-def matching_lines(query: str, *texts: str) -> list[int]:
-    parsed = parse_query(query)
-    assert parsed is not None
-    return parsed.matching_lines(texts, 0)
 
 
 # Buffer

@@ -13,7 +13,7 @@ from tests.tui.conftest import Open
 from tests.tui.driving import Driven, burst, text_of
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import landscape
-from tests.tui.main.test_namespaces import command, shows
+from tests.tui.main.commands import command, shows
 from tests.tui.objects.tables import objects_tab, row_names
 from tests.tui.snapshots import screen_text
 from tui.app import GondolierApp

@@ -9,9 +9,9 @@ import pytest
 
 from core.api.live.contexts import ContextStatus
 from tests.tui.conftest import DETAILS, PROD, TEST, Open
-from tests.tui.driving import Driven
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.live_data import listing, live_row
+from tests.tui.main.commands import command, shows
 from tests.tui.objects.tables import last_query, objects_tab
 from tui.state.contexts import ContextStatuses
 from tui.state.namespaces import Namespaces
@@ -23,21 +23,6 @@ STORED = (
     '"favourites": ["default", "payments"], "recent": ["payments"]}\n'
 )
 """The file as 0.3.0 writes it."""
-
-
-async def command(driven: Driven, text: str) -> None:
-    await driven.until(lambda: driven.main.contexts.settled)
-    await driven.press("colon", *text, "enter")
-
-
-async def shows(driven: Driven, resource: str, *namespaces: str) -> None:
-    """Wait until this table is read."""
-
-    def is_read() -> bool:
-        query = last_query(driven.fake) if driven.fake.live.called("listing") else None
-        return query is not None and (query.resource, query.namespaces) == (resource, namespaces)
-
-    await driven.until(is_read)
 
 
 def store(home: Path, text: str) -> None:

@@ -19,9 +19,10 @@ from tests.tui.driving import Driven, settled, text_of
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import ENDPOINTS, NOON, alpha, condition, jobs, lab, landscape, shop, web
 from tests.tui.fakes.live_data import KINDS, live_row, pod
+from tests.tui.main.overviews import WEB, lab_of, overview, seen, without
+from tests.tui.scenes import SIZES, sample_backend
+from tests.tui.scenes import console as still_console
 from tests.tui.snapshots import difference, screen_text
-from tests.tui.test_snapshots import SIZES, sample_backend
-from tests.tui.test_snapshots import console as still_console
 from tui.app import GondolierApp
 from tui.main.bindings import MAIN_BINDINGS
 from tui.main.header import header_line
@@ -43,7 +44,6 @@ from tui.state.tree_row import tree_row
 from tui.widgets.glyphs import ASCII, UNICODE
 from tui.widgets.text import plain, width_of
 
-WEB = replace(web(), published=True)
 BOX = replace(
     web(), name="box", kind="DockerStandaloneHost", cluster="", workload="", namespace="",
     nodes=(NodeStatus("box", "docker-host", True, "10.7.0.31"),),
@@ -51,31 +51,7 @@ BOX = replace(
 SILENT = ConditionStatus("Ready", "Unknown", "CannotLook", "no route to it")
 
 
-def lab_of(*components: ComponentStatus, status: str = "ready") -> EnvironmentStatus:
-    return replace(lab(status), components=components)
-
-
-def without(name: str, gateways: int = 1) -> ComponentStatus:
-    """The cluster after it lost a machine."""
-    cluster, note = alpha(gateways=gateways), "Kubelet stopped posting node status."
-    conditions = (
-        condition("Ready", f"NodesReady: {name}: {note}", "ConditionsMissing", False),
-        condition("NodesReady", f"{name}: {note}", "NodesNotReady", False),
-        ConditionStatus("GatewaysServing", "Unknown", "CannotLook", f"{name}: this machine is not running"),
-    )
-    nodes = tuple(replace(node, ready=False, note=note) if node.name == name else node for node in cluster.nodes)
-    return replace(cluster, nodes=nodes, conditions=conditions if name.startswith("gateway") else conditions[:2])
-
-
 HEALTHY, BROKEN = lab_of(alpha(), WEB), lab_of(without("gateway-1"), WEB, jobs())
-
-
-def seen(*history: EnvironmentStatus) -> EnvironmentStatuses:
-    statuses = EnvironmentStatuses()
-    statuses.reload(history[:1])
-    for status in history:
-        statuses.receive(status)
-    return statuses
 
 
 def lines_of(statuses: EnvironmentStatuses) -> dict[str, TreeLine]:
@@ -84,13 +60,6 @@ def lines_of(statuses: EnvironmentStatuses) -> dict[str, TreeLine]:
 
 def state_in_table(row: LiveRow) -> str:
     return STATE_OF[KINDS[row.kind.kind].shape.health(row)]
-
-
-def overview(line: TreeLine, shared: SharedState | None = None, readings: Readings | None = None) -> list[str]:
-    sheet = environment_overview(
-        line, readings or Readings(landscape()), shared or SharedState(clock=lambda: NOON + 60)
-    )
-    return [" ".join(plain(row).split()) for row in sheet_lines(sheet, 110, UNICODE) if row]
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ from dataclasses import replace
 from core.api.objects import ClusterRef
 from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus, NodeStatus, PoolStatus
 from tests.tui.fakes.data import NOON, alpha, jobs, lab, shop, web
-from tests.tui.main.test_overview import overview
+from tests.tui.main.overviews import overview
 from tui.logs.feed import feed_of
 from tui.main.environment_tree import EnvironmentTree
 from tui.objects.object_view import default_view

@@ -6,13 +6,13 @@ from dataclasses import replace
 
 import pytest
 
-from core.api.live.changes import Change, ChangesQuery, ChangesSource, Timeline, Version
-from core.api.live.comparison import FieldDifference
-from core.api.objects import ClusterRef, Kind, Target
+from core.api.live.changes import ChangesQuery, ChangesSource, Timeline, Version
+from core.api.objects import ClusterRef
 from tests.tui.conftest import Open
 from tests.tui.driving import Driven, text_of
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import ALPHA, NOON
+from tests.tui.objects.sample_changes import DEPLOYMENT, DONE, RESTART, ROLLOUT
 from tests.tui.screens import run_command
 from tui.dialogs.text import TextScreen
 from tui.logs.logs_screen import LogScreen
@@ -22,15 +22,6 @@ from tui.widgets.notice_line import NoticeLine
 from tui.widgets.table_lines import TableLines
 
 BETA = ClusterRef("lab", "beta")
-_WEB = Target(ALPHA, Kind("Deployment", "deployments", "apps/v1"), "web", "shop")
-_POD = Target(ALPHA, Kind("Pod", "pods", "v1"), "web-1", "shop")
-_IMAGE = FieldDifference("spec.template.spec.containers[site].image", "web:1", "web:2")
-
-ROLLOUT = Change("a", NOON - 60, "rollout", ALPHA, "Deployment web", "site image web:1 → 2", _WEB, who="ci",
-                 health="busy", fields=(_IMAGE,))  # fmt: skip
-RESTART = Change("b", NOON - 30, "restart", ALPHA, "Pod web-1", "site: exit 3", _POD, "Deployment web", health="bad",
-                 count=4, details=("web-1, restart 4: exit 3", "web-2, restart 1: exit 3"))  # fmt: skip
-DONE = (ChangesSource(ALPHA, complete=True),)
 
 
 @pytest.fixture
@@ -101,6 +92,6 @@ async def test_each_line_opens_its_evidence(console: Open, fake: FakeBackend) ->
         await driven.press("escape", "x")
         await driven.until(lambda: bool(fake.changes.calls[1:]))
         await driven.press("enter")
-        await driven.until(lambda: ("compare", _WEB, "revision 1") in fake.changes.calls)
+        await driven.until(lambda: ("compare", DEPLOYMENT, "revision 1") in fake.changes.calls)
         await driven.press("escape", "o")
         await driven.until(lambda: isinstance(driven.app.screen, MainScreen))

@@ -16,7 +16,7 @@ from tests.tui.conftest import PROD, Open
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import NOON
 from tests.tui.fakes.live_data import KINDS, listing, pod
-from tests.tui.main.test_namespaces import command
+from tests.tui.main.commands import command
 from tests.tui.objects.tables import last_query
 from tests.tui.snapshots import screen_text
 from tui.objects.notifications import MOST_WATCHED, describe_change

@@ -10,7 +10,7 @@ from tests.tui.driving import text_of
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import NOON
 from tests.tui.fakes.live_data import listing, pod
-from tests.tui.main.test_overview import WEB, lab_of, seen, without
+from tests.tui.main.overviews import WEB, lab_of, seen, without
 from tests.tui.screens import wait_for_main_screen
 from tui.objects.pulse import pulse_lines
 from tui.objects.pulse_screen import PulseScreen

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from tests.tui.actions.test_endpoints import open_endpoints
+from tests.tui.actions.endpoints import open_endpoints
 from tests.tui.conftest import Open
 from tests.tui.driving import UNCONFIRMED
 from tests.tui.fakes.backend import FakeBackend

@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 import re
-import shutil
 import signal
 import socket
 import subprocess
-import tempfile
 import threading
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Any
 
@@ -21,6 +19,7 @@ from tests.ports import free_port
 from tests.unit.agent.conftest import PATIENCE, Agent, until
 from tests.unit.agent.fake_api import FakeApi
 from tests.unit.agent.objects import endpoint_slice, service
+from tests.unit.agent.real_haproxy import running_haproxy
 from tests.unit.agent.tools import need
 
 REQUESTS = 400
@@ -73,34 +72,6 @@ def haproxy(agent: Agent) -> Iterator[subprocess.Popen[bytes]]:
     need("haproxy")
     with running_haproxy(agent) as master:
         yield master
-
-
-@contextmanager
-def running_haproxy(agent: Agent) -> Iterator[subprocess.Popen[bytes]]:
-    """HAProxy's master with the agent's file; the agent reloads it as systemd would."""
-    # A socket's path has at most 107 characters.
-    place = Path(tempfile.mkdtemp(prefix="gateway"))
-    agent.settings |= {
-        "haproxy_socket": f"{place}/admin.sock",
-        "retirement": 0,
-        "haproxy_check": ["haproxy", "-c", "-q", "-f"],
-        "haproxy_reload": ["sh", "-c", f"kill -USR2 $(cat {place}/pid)"],
-        "sockets": ["/proc/net/tcp"],
-    }
-    agent.start()
-    until(lambda: bool(agent.text()), "the first configuration")
-    with (agent.place / "haproxy.log").open("wb") as log:
-        command = ["haproxy", "-Ws", "-f", str(agent.config), "-p", f"{place}/pid"]
-        master = subprocess.Popen(command, stdout=log, stderr=log)
-    until((place / "admin.sock").exists, "HAProxy")
-    until(lambda: (place / "pid").exists() and bool((place / "pid").read_text()), "HAProxy's pid")
-    try:
-        yield master
-    finally:
-        agent.stop()
-        master.terminate()
-        master.wait(PATIENCE)
-        shutil.rmtree(place)
 
 
 @pytest.fixture

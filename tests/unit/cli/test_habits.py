@@ -12,15 +12,8 @@ from core.cli.main import main
 from core.support.periods import parse_period
 from tests.simulator.home import Home
 from tests.unit.cli.conftest import EKS
-from tests.unit.cli.walking import COMMANDS
+from tests.unit.cli.walking import COMMANDS, WITHOUT_JSON
 
-WITHOUT_JSON = {
-    "kubectl": "the output is another program's",
-    "exec": "the output is another program's",
-    "server run": "it prints a log",
-    "completion": "it prints a script",
-    "help": "it is for people",
-}
 FILE_OUTPUT = {"incident"}
 """Their `-o` was released as the name of a file."""
 

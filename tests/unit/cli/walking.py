@@ -19,3 +19,12 @@ def _walk(path: tuple[str, ...], command: click.Command) -> Iterator[tuple[str, 
 
 COMMANDS = dict(_walk((), main))
 """By the words that call them."""
+
+WITHOUT_JSON = {
+    "kubectl": "the output is another program's",
+    "exec": "the output is another program's",
+    "server run": "it prints a log",
+    "completion": "it prints a script",
+    "help": "it is for people",
+}
+"""The commands that have no `--json`, each with its reason."""

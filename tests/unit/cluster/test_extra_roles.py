@@ -11,7 +11,7 @@ from core.cluster.spec.blueprint import Quirks
 from core.cluster.spec.node_labels import ROLE_LABEL, ROLE_TAINTS, has_extra_role, label_changes
 from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.role import EXTRA_ROLES
-from tests.unit.cluster.spec.test_node_labels import CONTROL, live, merged
+from tests.unit.cluster.spec.nodes import CONTROL, live, merged
 
 EVERYTHING = replace(CONTROL, extra_roles=EXTRA_ROLES)
 

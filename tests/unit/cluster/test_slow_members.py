@@ -12,7 +12,7 @@ from core.cluster.health.conditions import recheck_conditions
 from core.engine.step import Change
 from core.store.store import Store
 from tests.unit.cluster.conftest import MakeContext, control_plane, worker
-from tests.unit.cluster.test_voters import Machines, connect
+from tests.unit.cluster.scripted_machines import Machines, connect
 
 NODES = [control_plane(), worker(2), worker(3)]
 URLS = [f"https://{node.address}:2379" for node in NODES]

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from core.cluster.context import ETCD_ROSTER, ETCD_STARTED, ClusterContext
+from core.cluster.context import ETCD_ROSTER, ETCD_STARTED
 from core.cluster.daemons.etcd import list_members
 from core.cluster.etcd import voters
 from core.cluster.etcd.access_control import access_control_step
@@ -16,30 +16,8 @@ from core.cluster.spec.layout import Node
 from core.cluster.spec.membership import Member, all_voters_started
 from core.store.store import Store
 from core.support.errors import Refusal, Transient
-from core.support.programs import Completed
 from tests.unit.cluster.conftest import MakeContext, control_plane, quiet, worker
-
-
-class Machine:
-    """A machine with prepared answers for commands that contain certain words."""
-
-    def __init__(self, name: str, answers: dict[str, str]) -> None:
-        self.name = name
-        self.answers = answers
-
-    async def run(self, command: str, **_: Any) -> Completed:
-        for fragment, answer in self.answers.items():
-            if fragment in command:
-                return Completed(0, answer, "")
-        return Completed(1, "", "no such thing")
-
-
-class Machines:
-    def __init__(self, **machines: dict[str, str]) -> None:
-        self._machines = machines
-
-    async def get(self, name: str) -> Machine:
-        return Machine(name, self._machines.get(name.replace("-", "_"), {}))
+from tests.unit.cluster.scripted_machines import Machine, Machines, connect
 
 
 def listing(*nodes: Node) -> str:
@@ -48,11 +26,6 @@ def listing(*nodes: Node) -> str:
         for number, node in enumerate(nodes, 1)
     ]
     return json.dumps({"members": members})
-
-
-def connect(context: ClusterContext, machines: Machines) -> ClusterContext:
-    context.connections = machines  # type: ignore[assignment]
-    return context
 
 
 async def test_etcd_counts_as_started_before_it_stores_data(make_context: MakeContext, store: Store) -> None:

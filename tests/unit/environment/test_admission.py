@@ -18,7 +18,7 @@ from core.providers.openstack.objects.offerings import Offerings
 from core.providers.openstack.provider import OpenStackCloud
 from core.providers.systems import SYSTEMS, stated_system
 from core.support.errors import Refusal
-from tests.unit.providers.test_provisioning import host
+from tests.unit.providers.host_facts import host
 
 CLUSTER = KubernetesCluster(name="alpha", version="1.36")
 OLD, OLD_IN_USE = host(os_version="11"), host(os_version="11", mark=b"{}")

@@ -25,7 +25,7 @@ from core.store.export_file import Label, new_archive
 from core.store.keys import keys_directory, write_private
 from core.store.store import Store
 from core.support.programs import Completed
-from tests.unit.environment.test_export_import import SNAPSHOT, deployed, run
+from tests.unit.environment.deployed_home import SNAPSHOT, deployed, run
 
 DAY = 86400
 LEDGER = Volume("claim", "alpha", "default/ledger", "kube-2", "/var/lib/gondolier-data/ledger")

@@ -14,7 +14,7 @@ from core.model.schema.machine_names import MachineName, machines
 from core.model.schema.node_groups import Gateways, Pool, Workers
 from core.store.machines import MachineRecord
 from core.support.errors import Trouble, Unreachable
-from tests.unit.model.test_checks import contradictions_of
+from tests.unit.model.contradictions import contradictions_of
 
 CONTROL_PLANE = MachineRecord("lab", "alpha", "kube-1", "control-plane", 1, address="10.0.0.1", floating="198.51.100.1")
 WORKER = MachineRecord("lab", "alpha", "kube-2", "worker", 1, address="10.0.0.2", host_key="ssh-ed25519 W")

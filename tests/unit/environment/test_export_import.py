@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-import json
 import re
 from pathlib import Path
 from typing import Any, cast
 
 import pytest
-from click.testing import CliRunner, Result
 
-from core.cli.main import main
 from core.engine.lock import acquire
 from core.environment.backups.exporting import export_to
 from core.environment.backups.importing import UnlockedExport, verify_checksum
@@ -21,35 +18,9 @@ from core.providers.openstack.objects.names import Marks
 from core.providers.openstack.provider import OpenStackCloud
 from core.store import migrations, sealed
 from core.store.keys import keys_directory, open_private_file, write_private
-from core.store.lines import LineRecord
-from core.store.machines import MachineRecord
 from core.store.store import Store
 from core.support.errors import Refusal
-
-HOST_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGwSvGcCBNUVXZ2Gg1HkGkJp4Rj7Iu5c2vO0nXQ1X3bM"
-MACHINE = {"address": "192.0.2.1", "key_file": "/nowhere/lab", "host_key": HOST_KEY}
-CLUSTER = {"kind": "KubernetesCluster", "name": "alpha", "version": "1.36"}
-
-
-def document(**provider: object) -> str:
-    return json.dumps({"environment": "lab", "provider": provider, "components": [CLUSTER]})
-
-
-DOCUMENT = document(kind="inventory", machines=[MACHINE])
-
-
-def deployed(home: Path, text: str = DOCUMENT) -> None:
-    """A home with an environment that has a history, a machine and keys."""
-    with Store(home) as store:
-        store.environments.ensure("other")
-        store.deployments.begin("other", "deploy", DOCUMENT, "ada")
-        store.environments.ensure("lab")
-        entry = store.deployments.begin("lab", "deploy", text, "ada")
-        store.lines.append([LineRecord(entry.id, 1, 1.0, "alpha", "info", "reached", "kube-1")])
-        store.deployments.end(entry.id, "succeeded")
-        store.machines.upsert(MachineRecord("lab", "alpha", "kube-1", "control-plane", 1, 1, "192.0.2.1"))
-        store.values.set("lab", "alpha", "up", True)
-        write_private(keys_directory(home, "lab") / "clusters/alpha/ca.key", b"the authority's key")
+from tests.unit.environment.deployed_home import SNAPSHOT, deployed, document, run
 
 
 @pytest.fixture(autouse=True)
@@ -68,10 +39,6 @@ def file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     assert invocation.exit_code == 0, invocation.output
     monkeypatch.setenv("GONDOLIER_HOME", str(tmp_path / "bob"))
     return tmp_path / "lab.export"
-
-
-def run(*arguments: str) -> Result:
-    return CliRunner().invoke(main, list(arguments))
 
 
 def refused(*arguments: str) -> str:
@@ -267,9 +234,6 @@ def test_without_a_terminal_the_passphrase_comes_from_a_file_or_the_variable(
 
 def test_an_export_without_snapshots_restores_nothing(file: Path) -> None:
     assert "the file has no snapshot of etcd" in refused("restore", str(file), "--yes")
-
-
-SNAPSHOT = "alpha-20260102T030405Z-77.db.gz"
 
 
 def backed_up(folder: Path) -> Path:

@@ -4,14 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from datetime import UTC, datetime
-from typing import Any, TypeVar
+from typing import Any
 
-import msgspec
 import pytest
 
 from core.api.live.diagnosis import Finding
-from core.api.objects import ClusterRef, Kind, Target
+from core.api.objects import Kind, Target
 from core.kube.diagnosis.facts import Facts
 from core.kube.diagnosis.images import image_fault
 from core.kube.diagnosis.nodes import diagnose_node
@@ -30,20 +28,11 @@ from core.kube.diagnosis.volumes import diagnose_claim
 from core.kube.diagnosis.workloads import diagnose_job, diagnose_workload, examples, pod_findings
 from core.kube.rows import EventRow, IngressRow, ServiceRow
 from core.kube.tables.kinds import DEPLOYMENT, INGRESS, JOB, NAMESPACE, SERVICE
+from tests.unit.kube.diagnosis_samples import NOW, PROD, Object, row
 
-T = TypeVar("T")
-Object = dict[str, Any]
-
-PROD = ClusterRef.of_context("prod")
-NOW = datetime(2026, 12, 24, 12, 0, tzinfo=UTC)
 MINUTES_AGO = "2026-12-24T11:58:00Z"
 FACTS = Facts(PROD, NOW)
 SCALER = Kind("HorizontalPodAutoscaler", "horizontalpodautoscalers", "autoscaling/v2")
-
-
-def row(kind: type[T], name: str = "web", **parts: Any) -> T:
-    metadata = {"name": name, "namespace": "shop", "uid": f"uid-{name}", **parts.pop("metadata", {})}
-    return msgspec.convert({"metadata": metadata, **parts}, kind, strict=False)
 
 
 def event(reason: str, message: str, name: str = "web", kind: str = "Pod") -> EventRow:

@@ -8,7 +8,7 @@ from core.api.objects import Target
 from core.kube.diagnosis.objects import Pod, Workload
 from core.kube.diagnosis.reading import Reader
 from core.kube.tables.kinds import DEPLOYMENT
-from tests.unit.kube.test_diagnosis import NOW, PROD, Object, row
+from tests.unit.kube.diagnosis_samples import NOW, PROD, Object, row
 
 
 async def test_a_workload_is_not_blamed_for_pods_that_only_match_its_selector() -> None:

@@ -212,3 +212,6 @@ def environments(draw: st.DrawFn) -> Data:
         )
         components.append({"kind": "DockerStandaloneHost", "name": "docker", **draw(host)})
     return {"environment": draw(labels), "provider": draw(providers), "components": components}
+
+
+yamlish = st.text(st.sampled_from("ab:-?[]{}&*!|>'\"%@`#,\n\t 01.~<=\\\x00\x85\u2028\ufeff"), max_size=60)

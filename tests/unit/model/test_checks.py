@@ -8,23 +8,13 @@ from typing import Any
 import pytest
 from pydantic import BaseModel, ValidationError
 
-from core.model.base import dotted_path
-from core.model.checks.declaration import contradictions
 from core.model.document import parse
 from core.model.environment import Environment
 from core.model.problem import DocumentError
-from core.model.schema.declaration import Declaration
+from tests.unit.model.contradictions import contradictions_of
 from tests.unit.model.samples import HOST_KEY
 
 CLUSTER: dict[str, Any] = {"kind": "KubernetesCluster", "name": "alpha", "version": "1.36"}
-
-
-def contradictions_of(*components: dict[str, Any], provider: dict[str, Any] | None = None) -> list[tuple[str, str]]:
-    """The path and text of all contradictions."""
-    data = {"environment": "lab", "provider": provider or {"kind": "simulated"}, "components": components}
-    return [
-        (dotted_path(conflict.path), conflict.found) for conflict in contradictions(Declaration.model_validate(data))
-    ]
 
 
 def machine(address: str, **fields: object) -> dict[str, Any]:

@@ -12,7 +12,7 @@ from core.model.deliveries import Delivery, deliveries
 from core.model.document import parse
 from core.model.schema.declaration import Declaration
 from core.model.schema.secret import SecretReference
-from tests.unit.model.test_needs import leaves
+from tests.unit.model.field_types import leaves
 
 SENT = {"InventoryMachine.sudo_password", "HelmRelease.login.password"}
 KEPT = {

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Annotated, Literal, get_args, get_origin
 
 from pydantic import BaseModel
 
 from core.model.needs import FIELDS
 from core.model.schema.declaration import Declaration
+from tests.unit.model.field_types import leaves
 
 _SETTINGS = "packages sysctls modules units"
 _GROUP = f"labels taints flavor image availability_zone without {_SETTINGS}"
@@ -57,13 +57,6 @@ HARMLESS = {
 Add a field here only if a server never opens it, runs it or connects to it; otherwise to `core.model.needs.FIELDS`.
 """
 _WITHOUT_TEXT = (int, float, bool, type(None), ...)
-
-
-def leaves(annotation: object) -> Iterator[object]:
-    arguments = get_args(annotation)
-    if get_origin(annotation) is not Literal:
-        inner = arguments[:1] if get_origin(annotation) is Annotated else arguments
-        yield from (leaf for part in inner for leaf in leaves(part)) if arguments else [annotation]
 
 
 def fields_with_text(model: type[BaseModel]) -> Iterator[tuple[type[BaseModel], str]]:

@@ -16,7 +16,7 @@ from core.model.parsing.syntax_problems import split_lines
 from core.model.parsing.yaml_reader import UnreadableYaml, read
 from core.model.parsing.yaml_scalars import object_scalar
 from tests.unit.model.samples import EXAMPLE
-from tests.unit.model.test_document_fuzz import yamlish
+from tests.unit.model.strategies import yamlish
 
 ENTRY = """\
 id: mine
@@ -86,7 +86,7 @@ def test_malicious_documents_are_rejected_with_little_memory() -> None:
     program = """
 import resource
 from core.model.document import DocumentError, parse
-from tests.unit.model.test_document_fuzz import BOMBS
+from tests.unit.model.bombs import BOMBS
 resource.setrlimit(resource.RLIMIT_AS, (2**30, 2**30))
 for name in ("aliases of aliases", "as many values as fit", "as many wrong values as fit", "too long"):
     try:

@@ -16,7 +16,7 @@ from core.machines.ssh.errors import LoginRefused
 from core.providers.base import InventoryHost, MachineSpec
 from core.providers.inventory.provider import InventoryCloud, renamed_hosts
 from core.support.errors import Refusal, Transient, Trouble, Unreachable
-from tests.unit.providers.test_provisioning import host
+from tests.unit.providers.host_facts import host
 
 HOSTS = (
     InventoryHost("any", "192.0.2.1"),

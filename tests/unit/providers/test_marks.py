@@ -12,7 +12,7 @@ import pytest
 from core.machines.observed import HostFacts
 from core.providers import ownership
 from core.providers.marks import Mark, describe_owner, desired_mark, fingerprint, is_same_machine, read_mark
-from tests.unit.providers.test_provisioning import host
+from tests.unit.providers.host_facts import host
 
 AUTHORITY = b"-----BEGIN CERTIFICATE-----\nYXV0aG9yaXR5\n-----END CERTIFICATE-----\n"
 OURS = Mark("0" * 12, "ada@desk:/home/ada", "site", "alpha", "kube-1", fingerprint(AUTHORITY))

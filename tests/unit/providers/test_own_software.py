@@ -6,7 +6,7 @@ import pytest
 
 from core.providers.own_software import check_engine_settings, check_packages
 from core.support.errors import Refusal
-from tests.unit.providers.test_provisioning import host
+from tests.unit.providers.host_facts import host
 
 
 def refused_packages(packages: str, *, is_node: bool) -> str:

@@ -12,20 +12,9 @@ from core.machines.observed import HostFacts
 from core.providers.machine_context import MachineContext, Node
 from core.providers.provisioning import MIN_FREE_SPACE, check_host, ssh_step
 from core.support.errors import Refusal, Trouble, Unreachable
+from tests.unit.providers.host_facts import NOW, host
 
-NOW = 1_800_000_000.0
 NODE = Node("kube-2", "worker", 1, "10.0.0.12")
-
-
-def host(**changes: Any) -> HostFacts:
-    """The facts of a usable machine, with some changes."""
-    defaults: dict[str, Any] = {
-        "arch": "x86_64", "kernel": "6.1", "hostname": "kube-2", "os": "Debian", "os_id": "debian", "os_version": "12",
-        "machine_id": "m", "boot_id": "b", "uptime": 1.0, "clock": NOW, "processors": 2, "memory": 4 * 1024**3,
-        "free_root": MIN_FREE_SPACE, "free_var_lib": MIN_FREE_SPACE, "cgroup_v1": False, "nameservers": (),
-        "machine": {},
-    }  # fmt: skip
-    return HostFacts(**defaults | changes)
 
 
 def test_a_machine_that_can_be_used_passes() -> None:

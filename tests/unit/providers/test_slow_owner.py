@@ -8,7 +8,7 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 
 from core.providers import ownership
-from tests.unit.test_deadlines import ending
+from tests.unit.skipping_loop import ending
 
 
 def test_an_owner_counts_that_is_named_after_most_of_a_minute(monkeypatch: pytest.MonkeyPatch) -> None:

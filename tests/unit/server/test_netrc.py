@@ -11,7 +11,7 @@ from aiohttp.test_utils import RawTestServer
 
 from core.remote.login.stored import Server
 from core.server.access.providers import Provider
-from tests.unit.server.test_proxies import CLIENTS, Requester
+from tests.unit.server.http_clients import CLIENTS, Requester
 
 Sent = Callable[[Requester, str], Awaitable[set[str | None]]]
 

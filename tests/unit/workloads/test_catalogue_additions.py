@@ -16,16 +16,12 @@ from core.model.environment import Environment
 from core.model.ports.connections import required_units
 from core.model.schema.secret import SecretReference
 from core.support.errors import Refusal
+from tests.unit.workloads.catalogue_choices import CHOSEN
 
 ORIGINAL = (
     "container crate elasticsearch glassfish grafana guestbook httpd httpd-site influxdb jboss jenkins mariadb mongodb"
     " mysql nginx nginx-site orion postgresql redis tomcat"
 )
-CHOSEN: dict[str, dict[str, Any]] = {
-    "container": {"image": "nginx:1.29"},
-    "httpd-site": {"url": "https://git.example.org/site.git"},
-    "nginx-site": {"url": "https://git.example.org/site.git"},
-}
 TEXT = """\
 environment: lab  # mine
 provider: {kind: nspawn}

@@ -3,29 +3,16 @@
 from __future__ import annotations
 
 import asyncio
-from typing import Any
 
 import pytest
 
 from core.support.errors import Refusal, Trouble
 from core.workloads.managed import ManagedCluster
-from tests.unit.workloads.test_actions import Runtime
+from tests.unit.workloads.controllers import Object, controller
+from tests.unit.workloads.fake_runtime import Runtime
 from tests.unit.workloads.world import CONTROLLERS, PODS, SERVICES, World, application, declare, web
 
-Object = dict[str, Any]
-
 BOTH = [application(), application("admin", ports=[{"port": 8080, "scope": "cloud"}])]
-
-
-def controller(name: str = "old", replicas: int = 2, **metadata: Any) -> Object:
-    containers = [{"name": "a", "image": "a"}]
-    template = {"metadata": {"labels": {"id": name}, "annotations": {}}, "spec": {"containers": containers}}
-    return {
-        "apiVersion": "v1",
-        "kind": "ReplicationController",
-        "metadata": {"name": name} | metadata,
-        "spec": {"replicas": replicas, "selector": {"id": name}, "template": template},
-    }
 
 
 @pytest.fixture

@@ -13,7 +13,7 @@ from core.model.document import DocumentError, parse
 from core.model.schema.declaration import Declaration
 from core.support.errors import Refusal
 from core.workloads.manifests.steps import manifest_steps
-from tests.unit.workloads.test_manifests import CONFIG_MAPS, Object, config_map, deploy, plan
+from tests.unit.workloads.raw_objects import CONFIG_MAPS, Object, config_map, deploy, plan
 from tests.unit.workloads.world import World
 
 NAMESPACES = "/api/v1/namespaces"

@@ -9,10 +9,8 @@ from unittest.mock import AsyncMock
 import pytest
 
 from core.engine.consent import losses_of
-from core.engine.step import Change, Graph
 from core.kube.client.api import Cluster
 from core.kube.client.transport import Transport
-from core.model.schema.declaration import Declaration
 from core.support.errors import Refusal, Transient
 from core.workloads.manifests.inventory import read_inventory
 from core.workloads.manifests.live import wait_until_served
@@ -21,37 +19,10 @@ from core.workloads.manifests.steps import manifest_steps
 from core.workloads.object_reference import ObjectRef
 from core.workloads.tenant import SOLE_TENANT
 from tests.unit.kube.fake_api import Fault
+from tests.unit.workloads.raw_objects import CONFIG_MAPS, Object, config_map, declare, deploy, plan
 from tests.unit.workloads.world import PODS, World, web
 
-CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 INVENTORY = f"{CONFIG_MAPS}/gondolier.manifest.base"
-
-Object = dict[str, Any]
-
-
-def config_map(name: str, text: str = "a", **metadata: Any) -> Object:
-    return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name} | metadata, "data": {"text": text}}
-
-
-def declare(*manifests: Object, name: str = "base", others: list[Object] | None = None) -> Declaration:
-    components: list[Object] = [{"kind": "KubernetesCluster", "name": "alpha", "version": "1.36"}, *(others or [])]
-    if manifests:
-        components.append(
-            {"kind": "KubernetesManifest", "name": name, "cluster": "alpha", "manifests": list(manifests)}
-        )
-    return Declaration.model_validate({"environment": "lab", "provider": {"kind": "nspawn"}, "components": components})
-
-
-async def plan(world: World, declaration: Declaration) -> list[Change]:
-    steps = Graph.of(manifest_steps(world.site(declaration), frozenset())).steps
-    return [change for step in steps for change in await step.probe()]
-
-
-async def deploy(world: World, declaration: Declaration) -> None:
-    for step in Graph.of(manifest_steps(world.site(declaration), frozenset())).steps:
-        if changes := await step.probe():
-            await step.apply(changes, world.report)
-            assert not await step.probe(), f"{step.id} does not hold after it was applied"
 
 
 async def test_objects_are_created_once_with_identifying_labels(world: World) -> None:

@@ -25,11 +25,11 @@ from core.workloads.pods.rendering import files_name, secret_name, service_name
 from core.workloads.tenant import SOLE_TENANT
 from tests.unit.kube.conftest import serving
 from tests.unit.kube.fake_api import FakeApi
-from tests.unit.workloads.test_actions import Runtime
-from tests.unit.workloads.test_managed import controller
-from tests.unit.workloads.test_manifests import CONFIG_MAPS, config_map
-from tests.unit.workloads.test_manifests import declare as declare_objects
-from tests.unit.workloads.test_manifests import deploy as deploy_objects
+from tests.unit.workloads.controllers import controller
+from tests.unit.workloads.fake_runtime import Runtime
+from tests.unit.workloads.raw_objects import CONFIG_MAPS, config_map
+from tests.unit.workloads.raw_objects import declare as declare_objects
+from tests.unit.workloads.raw_objects import deploy as deploy_objects
 from tests.unit.workloads.world import CONTROLLERS, DEPLOYMENTS, PODS, SERVICES, World, application, declare, web
 
 Object = dict[str, Any]

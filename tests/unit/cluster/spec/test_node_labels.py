@@ -4,14 +4,13 @@ from __future__ import annotations
 
 from typing import Any
 
-from core.cluster.spec.layout import Node
 from core.cluster.spec.node_labels import ROLE_TAINTS, label_changes, registration_arguments
 from core.model.schema.cluster import KubernetesCluster
 from core.providers.base import CloudMachine
+from tests.unit.cluster.spec.nodes import CONTROL, POOL, live, merged
 
 GPU = {"key": "gpu", "value": "true", "effect": "NoSchedule"}
 NOT_READY = {"key": "node.kubernetes.io/not-ready", "effect": "NoSchedule"}
-POOL, CONTROL = Node("gpu-1", "worker", 1, pool="gpu"), Node("kube-1", "control-plane", 1)
 
 
 def cluster(**control_plane: Any) -> KubernetesCluster:
@@ -19,20 +18,6 @@ def cluster(**control_plane: Any) -> KubernetesCluster:
     pool = {"name": "gpu", "labels": labels, "taints": ["gpu=true:NoSchedule"]}
     fields = {"name": "alpha", "version": "1.36", "pools": [pool], "control_plane": control_plane}
     return KubernetesCluster.model_validate(fields)
-
-
-def live(node: Node, labels: dict[str, str], *taints: dict[str, str]) -> dict[str, Any]:
-    """A Node object."""
-    metadata = {"resourceVersion": "7", "labels": labels | {f"node-role.kubernetes.io/{node.role}": ""}}
-    return {"metadata": metadata, "spec": {"taints": list(taints)}}
-
-
-def merged(original: dict[str, Any], patch: dict[str, Any]) -> dict[str, Any]:
-    """The object after a merge patch (RFC 7386)."""
-    new = original | {
-        key: merged(original.get(key, {}), value) if isinstance(value, dict) else value for key, value in patch.items()
-    }
-    return {key: value for key, value in new.items() if value is not None}
 
 
 def test_the_kubelet_registers_a_node_with_what_it_may_set() -> None:

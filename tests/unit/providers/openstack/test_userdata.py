@@ -22,7 +22,7 @@ from core.providers.openstack.networking.networks import PortLocation
 from core.providers.openstack.objects.offerings import Offerings
 from core.providers.openstack.objects.records import Port
 from tests.unit.providers.openstack.fakes import MARKS, FakeCalls, spec
-from tests.unit.providers.openstack.test_choices import project
+from tests.unit.providers.openstack.sample_project import project
 
 
 def first_boot(user: str = "root") -> FirstBoot:
