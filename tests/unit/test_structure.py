@@ -6,18 +6,15 @@ import ast
 import re
 from pathlib import Path
 
-ROOT = Path(__file__).parents[2]
+from tests.unit.source_files import ROOT, sources
+
 MOST_MODULES = 30
 MOST_LINES = 399
 VAGUE_NAMES = {"found", "one", "it", "thing", "made", "given", "said", "told"}
-
-_SHIPPED = ("core/cluster/agent/", "core/workloads/docker/agent/")
-"""These are copied to machines, where any change restarts a daemon."""
-
-
-def sources() -> list[Path]:
-    files = (file for top in ("core", "tui") for file in (ROOT / top).rglob("*.py"))
-    return sorted(file for file in files if not file.relative_to(ROOT).as_posix().startswith(_SHIPPED))
+TEST_IMPORT = re.compile(
+    r"\btests(\.\w+)*\.test_\w|\bfrom \.[\w.]*\btest_|\bfrom (tests\b|\.)[\w.]* import (\([\w\s,]*|[\w ,]*)\btest_"
+)
+"""An import of a `test_*` module, also in a string: a program for `python -c`, a name for `python -m`, a plug-in."""
 
 
 def packages() -> list[Path]:
@@ -59,3 +56,21 @@ def test_each_package_says_in_two_sentences_what_lives_there() -> None:
 def test_a_variable_says_what_it_holds() -> None:
     vague = {str(file.relative_to(ROOT)): names for file in sources() if (names := variables(file) & VAGUE_NAMES)}
     assert vague == {}
+
+
+def test_no_file_imports_a_test_module() -> None:
+    """What tests share belongs in a module beside them, or in a conftest.py."""
+    files = (ROOT / "tests").rglob("*.py")
+    assert [str(file.relative_to(ROOT)) for file in files if TEST_IMPORT.search(file.read_text("utf-8"))] == []
+
+
+def test_each_way_to_import_a_test_module_is_noticed() -> None:
+    ways = (
+        "from tests.a.{} import c",
+        "from tests import (\n{},\n)",
+        "from . import {}",
+        "from .{} import c",
+        "tests.{}",
+    )
+    assert [way for way in ways if not TEST_IMPORT.search(way.format("test_b"))] == []
+    assert not TEST_IMPORT.search("from tests.a import b\nfrom aiohttp.test_utils import TestServer")
