@@ -26,12 +26,13 @@ command = "echo {name} $GONDOLIER_TEST_SEED $GONDOLIER_TEST_HISTORIES >>../ran; 
 """
     for name in ("conformance", "histories", "kills")
 )
+ROWS = ("conformance", "histories", "kills", "gate")
 RENDERER = '#!/bin/sh\ngrep -v "^#" core/kubelet >"$3/conformance.txt"\n'
 """Stands in for `python -m tests.rendered FOLDER`."""
 
 
 class Project:
-    """A repository with three long suites, which pass; `conformance` has a rendered text."""
+    """A frozen repository with three long suites, which pass; `conformance` has a rendered text."""
 
     def __init__(self, directory: Path) -> None:
         self.root = directory / "project"
@@ -40,10 +41,30 @@ class Project:
             self.write(name, text)
         for script in (".ci/setup", "tests/install"):
             self.write(script, "#!/bin/sh\n")
-        for script in (".ci/setup", ".venv/bin/python"):
+        self.write(".ci/run", "#!/bin/sh\necho gate >>../ran; [ ! -e ../broken-gate ]")
+        self.write("pyproject.toml", 'project.version = "1.0"')
+        for script in (".ci/setup", ".ci/run", ".venv/bin/python"):
             (self.root / script).chmod(0o755)
         shutil.copy(ROOT / ".ci/long", self.root / ".ci/long")
-        subprocess.run(["git", "init", "-q"], cwd=self.root, check=True)
+        self.git("init", "-q")
+        self.freeze = self.commit("Begin")
+        self.write(".ci/passed.json", json.dumps({"freeze": self.git("rev-parse", "HEAD"), "passes": {}}))
+
+    @property
+    def variables(self) -> dict[str, str]:
+        return {"PATH": os.environ["PATH"], "HOME": str(self.root.with_name("home"))}
+
+    def git(self, *words: str) -> str:
+        command = ["git", "-c", "user.name=Ada", "-c", "user.email=ada@example.org", *words]
+        return subprocess.check_output(command, cwd=self.root, env=self.variables, text=True).strip()
+
+    def commit(self, message: str, file: str = "", text: str = "") -> str:
+        """Commit everything, after writing the text or else the message to `file`; returns the commit as tables do."""
+        if file:
+            self.write(file, text or message)
+        self.git("add", "--all")
+        self.git("commit", "-q", "--allow-empty", "-m", message)
+        return self.git("rev-parse", "HEAD")[:8]
 
     def write(self, name: str, text: str = "") -> None:
         (self.root / name).parent.mkdir(parents=True, exist_ok=True)
@@ -52,8 +73,7 @@ class Project:
     def long(self, *arguments: str, status: int = 0) -> str:
         self.write("../ran")
         command = [sys.executable, str(self.root / ".ci/long"), *arguments]
-        variables = {"PATH": os.environ["PATH"], "HOME": str(self.root.with_name("home"))}
-        process = subprocess.run(command, env=variables, capture_output=True, text=True, check=False)
+        process = subprocess.run(command, env=self.variables, capture_output=True, text=True, check=False)
         assert process.returncode == status, process.stdout + process.stderr
         return process.stdout + process.stderr
 
@@ -64,6 +84,11 @@ class Project:
 
     def due(self) -> list[str]:
         return [line.split()[0] for line in self.long("--due").splitlines()]
+
+    def table(self, option: str, status: int = 0) -> dict[str, tuple[str, str]]:
+        """The result and the commit of each row."""
+        rows = self.long(option, status=status).partition("\nsuite ")[2].partition("\n\n")[0].splitlines()[1:]
+        return {row[:22].strip(): (row[22:42].strip(), row[42:50].strip()) for row in rows}
 
 
 @pytest.fixture
@@ -84,9 +109,11 @@ def test_a_suite_is_due_while_its_rendered_text_has_not_passed(project: Project)
 
 def test_a_release_goes_on_in_another_checkout(project: Project, tmp_path: Path) -> None:
     project.long("conformance", "kills")
-    other = Project(tmp_path / "other")
-    shutil.copy(project.root / ".ci/passed.json", other.root / ".ci")
-    assert other.ran("--release") == ["histories"]
+    project.commit("Record passes")
+    project.git("clone", "-q", ".", "../other/project")
+    shutil.copytree(project.root / ".venv", tmp_path / "other/project/.venv")
+    project.root = tmp_path / "other/project"
+    assert project.ran("--release") == ["histories", "gate"]
 
 
 def test_a_failure_takes_back_an_earlier_pass(project: Project) -> None:
@@ -96,41 +123,113 @@ def test_a_failure_takes_back_an_earlier_pass(project: Project) -> None:
     assert project.due() == ["conformance"]
 
 
-def test_a_release_prints_one_table_and_resumes(project: Project) -> None:
-    project.write("../broken-histories.sh")
-    table = [line.split()[:2] for line in project.long("--release", status=1).splitlines()[-3:]]
-    assert table == [["conformance", "passed"], ["histories", "failed"], ["kills", "passed"]]
-    project.root.with_name("broken-histories.sh").unlink()
-    assert project.ran("--release") == ["histories"]
-    assert project.long("--release").count("passed earlier") == 3
+@pytest.mark.parametrize(("broken", "name"), [("broken-histories.sh", "histories"), ("broken-gate", "gate")])
+def test_a_release_prints_one_table_and_resumes_without_a_commit(project: Project, broken: str, name: str) -> None:
+    project.write(f"../{broken}")
+    assert project.table("--release", 1) == dict.fromkeys(ROWS, ("passed", project.freeze)) | {name: ("failed", "")}
+    project.root.with_name(broken).unlink()
+    assert project.ran("--release") == [name]
+    project.commit("Record passes")
+    assert project.table("--release") == dict.fromkeys(ROWS, ("passed earlier", project.freeze))
 
 
 @pytest.mark.parametrize(
-    ("file", "again"),
+    ("file", "message", "again"),
     [
-        ("requirements.txt", ["histories", "kills"]),
-        ("core/kubelet", ["conformance", "histories", "kills"]),
-        ("CHANGELOG.md", []),
-        ("docs/images/console.svg", []),
+        ("themes/dark.toml", "Add a comment", []),
+        ("docs/page.md", "Reword a page", []),
+        ("core/kubelet", "Change what reaches machines", ["conformance"]),
+        ("core/runs", "Fix\n\nSuites: kills", ["kills"]),
+        ("core/runs", "Fix\n\nsuites: kills,\nconformance\n\nMore words.", ["conformance", "kills"]),
+        ("", "Repeat\n\nSuites: all", ["conformance", "histories", "kills"]),
     ],
 )
-def test_a_release_starts_over_when_code_changes(project: Project, file: str, again: list[str]) -> None:
+def test_a_fix_repeats_the_gate_and_the_suites_that_it_names(
+    project: Project, file: str, message: str, again: list[str]
+) -> None:
     project.long("--release")
-    project.write(file, "changed")
-    assert project.ran("--release") == again
+    fix = project.commit(message, file)
+    assert project.ran("--release") == [*again, "gate"]
+    commits = {name: commit for name, (_, commit) in project.table("--table").items()}
+    assert commits == dict.fromkeys(ROWS, project.freeze) | dict.fromkeys([*again, "gate"], fix)
+
+
+def test_a_fix_on_a_merged_branch_reopens_a_suite_that_passed_without_it(project: Project) -> None:
+    project.commit("Record the freeze")
+    project.git("switch", "-qc", "side")
+    fix = project.commit("Fix\n\nSuites: kills", "core/runs")
+    project.git("switch", "-q", "-")
+    project.commit("Reword", "README.md")
+    project.long("--release")
+    project.commit("Record passes")
+    project.git("merge", "-q", "--no-edit", "side")
+    assert re.search(rf"kills +open +1  named by {fix}", project.long("--table", status=1))
+
+
+def test_the_table_runs_nothing_and_lists_the_changes_of_code_that_name_no_suite(project: Project) -> None:
+    unnamed = project.commit("Add a comment", "themes/dark.toml")
+    project.commit("Fix\n\nSuites: kills", "core/runs")
+    project.commit("Reword", "README.md")
+    assert project.ran("--table", status=1) == []
+    assert project.long("--release").endswith(f"named no suite:\n  {unnamed} Add a comment\n")
+
+
+def test_an_unknown_name_stops_the_release_until_a_commit_corrects_it(project: Project) -> None:
+    project.long("--release")
+    fix = project.commit("Fix\n\nSuites: kils", "core/runs")
+    assert f"{fix} Fix: no such suite: kils" in project.long("--table", status=1)
+    assert project.ran("--release", status=1) == []
+    project.commit(f"Correct the suites of {fix}\n\nSuites: kills")
+    assert project.ran("--release") == ["kills", "gate"]
+
+
+def test_a_new_version_needs_a_new_freeze_which_only_rendered_texts_outlive(project: Project) -> None:
+    project.long("--release")
+    project.commit("Begin 1.1", "pyproject.toml", 'project.version = "1.1"')
+    assert "is that of version 1.0" in project.long("--release", status=1)
+    project.long("--freeze")
+    assert project.ran("--release") == ["histories", "kills", "gate"]
+
+
+def test_a_pass_or_a_freeze_on_a_rewritten_commit_does_not_count(project: Project) -> None:
+    project.commit("Fix", "core/runs")
+    project.long("--release")
+    project.git("commit", "-q", "--amend", "-m", "Another fix")
+    assert project.ran("--release") == ["histories", "kills", "gate"]
+    project.long("--freeze")
+    project.git("commit", "-q", "--amend", "-m", "A third fix")
+    assert "lacks the freeze" in project.long("--release", status=1)
 
 
 def test_a_pass_outlives_a_new_duration_but_not_a_new_command(project: Project) -> None:
     project.long("--release")
-    project.write(".ci/long.toml", TABLE.replace("minutes = 1", "minutes = 2").replace("sh kills.sh", "sh -e kills.sh"))
-    assert project.ran("--release") == ["kills"]
+    table = TABLE.replace("minutes = 1", "minutes = 2").replace("sh kills.sh", "sh -e kills.sh")
+    project.commit("Change the table", ".ci/long.toml", table)
+    assert project.ran("--release") == ["kills", "gate"]
+
+
+@pytest.mark.parametrize("file", ["kills.sh", "core/new"])
+def test_uncommitted_code_is_tested_but_neither_recorded_nor_released(project: Project, file: str) -> None:
+    project.write(file, "true")
+    assert project.table("kills") == {"kills": ("passed, unrecorded", "")}
+    assert file in project.long("--freeze", status=1)
+    assert project.ran("--release", status=1) == []
+    project.commit("Fix")
+    assert "kills" in project.ran("--release")
 
 
 def test_code_that_changes_during_a_run_is_not_recorded(project: Project) -> None:
-    project.write("conformance.sh", "echo changed >core/kubelet")
+    project.commit("Disturb", "conformance.sh", "echo changed >core/kubelet")
     assert "changed meanwhile" in project.long("conformance", status=1)
     project.write("core/kubelet", "--v=1\n")
     assert project.due() == ["conformance"]
+
+
+def test_the_recorded_passes_are_those_of_suites_and_name_whole_commits() -> None:
+    recorded = json.loads((ROOT / ".ci/passed.json").read_text())
+    assert recorded["passes"].keys() <= {"gate", *tomllib.loads((ROOT / ".ci/long.toml").read_text())}
+    commits = [recorded["freeze"], *(row["commit"] for row in recorded["passes"].values())]
+    assert all(re.fullmatch("[0-9a-f]{40}", commit) for commit in commits)
 
 
 def test_histories_take_a_count_and_a_seed_and_fewer_do_not_count_for_a_release(project: Project) -> None:
