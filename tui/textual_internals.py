@@ -80,7 +80,7 @@ class HoldableScreen(Screen[None], inherit_bindings=False):
         if not (self.holds_frames or self.app._batch_count):
             super()._compositor_refresh()
             return
-        # The compositor keeps their regions for the next frame.
+        # The compositor keeps the dirty widgets' regions for the next frame.
         self._compositor.update_widgets(self._dirty_widgets)
         self._dirty_widgets.clear()
 

@@ -1,4 +1,4 @@
-"""The machines and pods that an action hits, for its question."""
+"""Describes the machines and pods that an action affects, for its confirmation dialog."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ _DRAINING = frozenset({"remove-node", "replace-node", "reboot", "update-system"}
 _MEMBER = "etcd member "
 
 _LISTING_SECONDS = 3
-"""A cluster that does not answer must not hold up the question that repairs it."""
+"""The time limit for listing pods. A cluster that does not answer must not delay the dialog that repairs it."""
 
 
 async def describe_affected(backend: ConsoleApi, offer: Offer) -> list[tuple[str, Tone]]:
-    """Which machine is drained, and its pods; nothing for other actions."""
+    """Sentences about the machine that an action drains and about its pods; none for other actions."""
     selected, name = offer.selection, offer.action.id
     if name == "drain" and len(selected.objects) == 1:
         return [await _describe_pods(backend, selected.objects[0].cluster, selected.objects[0].name)]
@@ -37,7 +37,10 @@ async def describe_affected(backend: ConsoleApi, offer: Offer) -> list[tuple[str
 
 
 async def _describe_leaving(backend: ConsoleApi, offer: Offer, cluster: ClusterRef) -> list[tuple[str, Tone]]:
-    """Only the plan knows the machine, because workers with data are spared."""
+    """Sentences about the machine that scaling down removes.
+
+    Only the plan knows which one it is, because workers with data are spared.
+    """
     show_wait(f"{offer.target}: finding out which machine would be removed")
     try:
         steps = await backend.runs.action_steps(cluster.environment, offer.selection.place, offer.action.id, None)
@@ -54,7 +57,7 @@ async def _describe_leaving(backend: ConsoleApi, offer: Offer, cluster: ClusterR
 
 
 def _describe_voters(offer: Offer, steps: Sequence[PlanStep]) -> list[tuple[str, Tone]]:
-    """How etcd's voters change; with fewer of them, fewer machines may fail."""
+    """Sentences about the change of etcd's voters; with fewer voters, fewer machines may fail."""
     members = offer.selection.component.etcd.members if offer.selection.component else ()
     changes = [change for step in steps for change in step.changes if change.subject.startswith(_MEMBER)]
     leaving, joining = (

@@ -1,4 +1,4 @@
-"""Creates an environment: asks where, has the backend look there, and opens its proposal in the form."""
+"""Creates an environment: asks for machines or a cloud, has the backend inspect them, and opens its proposal."""
 
 from __future__ import annotations
 
@@ -32,7 +32,10 @@ class _Cancelled(Exception):
 
 
 async def new(screen: MainView, destinations: Sequence[str] = ()) -> None:
-    """After an error or a closed question, the first dialog returns with what was typed."""
+    """Guide the user from the first dialog to the form of a new environment.
+
+    After an error or a closed question, the first dialog reappears with the user's input.
+    """
     request: ProposalRequest | None = ProposalRequest("site" if destinations else "lab", tuple(destinations))
     dialogs = _Dialogs(screen)
     while request and (request := await dialogs.ask_where(request)):
@@ -42,7 +45,7 @@ async def new(screen: MainView, destinations: Sequence[str] = ()) -> None:
 
 
 class _Dialogs:
-    """Each dialog shows the findings since the one before it."""
+    """The dialogs of a proposal. Each shows the findings since the previous dialog."""
 
     def __init__(self, screen: MainView) -> None:
         self._screen, self._shared = screen, screen.shared
@@ -76,7 +79,7 @@ class _Dialogs:
         ]
 
     async def propose(self, request: ProposalRequest) -> str:
-        """The document, or "" to go back."""
+        """The proposed document, or "" to return to the first dialog."""
         backend = self._shared.backend()
         if not (request.destinations or request.cloud or request.docker):
             return await backend.documents.sample(request.environment)

@@ -28,7 +28,7 @@ async def reveal(screen: MainView, offer: Offer) -> None:
 
 
 async def show_values(screen: MainView, place: str, owner: str, values: Mapping[str, bytes]) -> None:
-    """Show the only one of these secret values, or those that the user chooses."""
+    """Show a secret value; if there are several, let the user choose which."""
     chosen = await _choose(screen, owner, values)
     if chosen == _ALL:
         screen.app.push_screen(

@@ -45,7 +45,7 @@ async def logs(screen: MainView, offer: Offer) -> None:
 
 
 def _feed(query: LogQuery) -> LogFeed:
-    """The log of the query's targets; that of a container has only this one."""
+    """The log feed of the query's targets. If the only target is a container, the feed is limited to it."""
     first, *others = query.targets
     if others:
         return LogFeed(f"{len(query.targets)} {first.kind.resource}", query)

@@ -46,7 +46,7 @@ class Answer(StripLine, can_focus=True, inherit_bindings=False):
         self._title = title
 
     def on_mount(self) -> None:
-        # It keeps this width, or it would move from under the mouse that gives it the focus.
+        # The width is fixed; otherwise the button would move from under the mouse when a click focuses it.
         self.styles.width = cells(self._title + self._key) + 6
         self._show()
 

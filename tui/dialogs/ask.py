@@ -69,7 +69,7 @@ class AskScreen(QuestionScreen[dict[str, Value] | None], inherit_bindings=False)
         if not self.question.defaults_to_no:
             self.lines[0].focus_input()
         elif self.first_invalid is not None:
-            # Until it is filled in, Enter confirms nothing.
+            # Focus the invalid field: until it is filled in, Enter confirms nothing.
             self.first_invalid.focus_input()
         else:
             self.query_one("#no", Answer).focus()
@@ -87,7 +87,7 @@ class AskScreen(QuestionScreen[dict[str, Value] | None], inherit_bindings=False)
         return next((line for line in self.lines if line.problem), None)
 
     def on_descendant_focus(self) -> None:
-        """Enter chooses the answer that has the focus, so from "no" it takes a key more."""
+        """Update the keys shown on "yes". Enter chooses the focused answer, so from "no" it takes one more key."""
         on_no = self.focused is not None and self.focused.id == "no"
         self.query_one("#yes", Answer).show_key(_YES_FROM_NO if on_no else "enter")
 

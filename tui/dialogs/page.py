@@ -67,7 +67,7 @@ class Page(StackedScreen[ScreenResultType], UniformContainer, inherit_bindings=F
             frame.border_title = plain_title(self.place)
 
     def at(self, *places: object) -> Self:
-        """Name the page's clusters or environment on its frame; by default, it has those of the page below it."""
+        """Name the page's clusters or environment on its frame. By default, a page shows those of the page below it."""
         self.place = ", ".join(dict.fromkeys(map(str, places)))
         return self
 

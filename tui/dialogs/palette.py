@@ -1,4 +1,4 @@
-"""The palette: everything that can be done, found by typing."""
+"""The command palette, in which the user finds any action or command by typing."""
 
 from __future__ import annotations
 
@@ -15,7 +15,10 @@ from tui.widgets.text import Line, Span, spread, wrap_text
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """Something to do with `target`; its `command` and `id` find it, too. With a `refusal`, `run` only reports that."""
+    """An action or command of the palette, which applies to `target`.
+
+    A search also matches its `command` and `id`. If it has a `refusal`, `run` only reports that.
+    """
 
     title: str
     run: Callable[[], object]
@@ -50,7 +53,10 @@ def _rank(entry: Entry, query: str) -> tuple[bool, ...]:
 
 
 class PaletteScreen(SearchDialog[Entry | None]):
-    """Ends with the chosen entry; below the list stands its command line, or why it is not available."""
+    """The palette's dialog, which returns the chosen entry.
+
+    Below the list, it shows the entry's command line or why the entry is unavailable.
+    """
 
     DEFAULT_CSS = "PaletteScreen { & #pick { height: 80%; max-height: 28; } & StripLine { height: 2; } }"
 

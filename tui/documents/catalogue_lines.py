@@ -142,7 +142,7 @@ def _parameter_lines(name: str, parameter: Parameter, width: int, glyphs: Glyphs
     prefix: Line = (Span("  "), Span(f"{cell(name, _NAME_WIDTH, glyphs.ellipsis)} ", "strong"))
     title = "" if parameter.title.lower() == name else f"{parameter.title}: "
     yield from wrap_text(prefix, glyphs.fold(title + parameter.help), width)
-    # A text's help is all that is known of its allowed values.
+    # A text parameter's allowed values are only described by its help, which is not repeated.
     allowed = describe_allowed(parameter)
     values = ("" if allowed == parameter.help else allowed) + _default_text(parameter)
     yield from wrap_text((Span(" " * _LABEL_WIDTH),), glyphs.fold(values.removeprefix("; ")), width, "dim")

@@ -38,7 +38,7 @@ class DocumentForm:
     @property
     def text(self) -> str:
         """The document; the original text if no value differs, or if the form could not read all of it."""
-        # By `repr`, because 1 equals true.
+        # Compare by `repr`, because 1 equals True.
         data, first_data = _in_order(Declaration, self._data), _in_order(Declaration, self._first_data)
         return to_yaml(data) if self.is_complete and repr(data) != repr(first_data) else self._text
 
@@ -179,7 +179,7 @@ def _parse_value(entry: FormEntry, text: str) -> Any:
 
 
 def _needs_quotes(content: str) -> bool:
-    """Whether a line of the form would lose a part of a file."""
+    """Whether a file's content must be quoted, because a plain line of the form would lose a part of it."""
     return content != content.strip() or not content.isprintable()
 
 

@@ -47,7 +47,7 @@ def entry_line(entry: FormEntry, value: str, problem: str, width: int, glyphs: G
 
 
 def about_lines(entry: FormEntry | None, problem: str, width: int, glyphs: Glyphs, note: Line = EMPTY) -> list[Line]:
-    """What a field is for and what it takes, and below that its problem or a note; nothing is cut."""
+    """The help for a field: its purpose and allowed values, and below them its problem or a note. Nothing is cut."""
     if entry is None:
         return [EMPTY]
     lines = wrap_text(EMPTY, glyphs.fold(f"{entry.help.removesuffix('.')}."), width)

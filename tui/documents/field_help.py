@@ -1,4 +1,4 @@
-"""Looks up what a field of a document is for."""
+"""Looks up the help text of a document's fields."""
 
 from __future__ import annotations
 

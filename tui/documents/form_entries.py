@@ -50,7 +50,7 @@ class FormEntry:
     allowed: str = ""
     example: str = ""
     kind_help: tuple[str, ...] = ()
-    """What each kind of a list's items is."""
+    """The help text for each kind of item that a list can have."""
 
     @property
     def is_typed(self) -> bool:

@@ -7,7 +7,7 @@ from tui.dialogs.confirm import ConfirmScreen
 
 
 class InquiryScreen(AskScreen):
-    """Findings above fields with short titles."""
+    """A wide form that shows findings above fields with short titles."""
 
     DEFAULT_CSS = """
     InquiryScreen #dialog { width: 96; max-width: 100%; }
@@ -16,6 +16,6 @@ class InquiryScreen(AskScreen):
 
 
 class FindingsScreen(ConfirmScreen):
-    """Findings above two answers."""
+    """A wide confirmation dialog that shows findings above its two answers."""
 
     DEFAULT_CSS = "FindingsScreen #dialog { width: 96; max-width: 100%; }"

@@ -89,7 +89,10 @@ async def show_sentences(asker: Asker, title: str, sentences: Sequence[str]) -> 
 def path_field(
     name: str, title: str, text: str, help: str, require: Callable[[Path], object], *, buckets: bool = False
 ) -> Field:
-    """A field for a path of this computer, or in `buckets`; `require` raises what is wrong with a local one."""
+    """A field for a path on this computer or, with `buckets`, a bucket URL.
+
+    `require` checks a local path, and raises an error if it is unsuitable.
+    """
 
     def check(typed: str) -> str:
         try:

@@ -37,7 +37,10 @@ _DIRECTORIES = "backup-directories"
 
 
 def remember_directory(directory: Location) -> None:
-    """The journal knows neither where a server's backups were downloaded to, nor those of other homes."""
+    """Remember a directory with backups.
+
+    The journal knows neither where a server's backups were downloaded to, nor the directories of other homes.
+    """
     SavedLines(_DIRECTORIES).add(str(directory))
 
 
@@ -56,7 +59,10 @@ def _is_there(directory: Location) -> bool:
 
 
 class BackupsScreen(ListPage[SavedState], inherit_bindings=True):
-    """`restore` returns whether its run has begun, which the main screen then shows."""
+    """Lists an environment's backups and snapshots.
+
+    `restore` returns whether its run has begun, which the main screen then shows.
+    """
 
     NAME = "backups"
     KEYS = (
@@ -93,7 +99,7 @@ class BackupsScreen(ListPage[SavedState], inherit_bindings=True):
         api, name = self.shared.backend(), self._environment
         files = await api.transfer.backups(await backup_directories(self.shared, name))
         if self._is_on_server:
-            # A server of an earlier release lists none.
+            # An older server cannot list its backups.
             with suppress(NotFound, Refusal):
                 files = [*files, *await api.transfer.backups([Path(f"{SNAPSHOT_PREFIX}{name}")])]
         listed = [of_backup(file) for file in files if file.label is None or file.label.environment == name]
@@ -138,7 +144,7 @@ class BackupsScreen(ListPage[SavedState], inherit_bindings=True):
             problem = await api.backups.verify_snapshot(self._environment, saved.path.name)
         else:
             problem = (await api.transfer.backups([saved.path], known_passphrase(passphrase)))[0].problem
-        # By all that is listed, so that the result is not taken for that of another file of this name.
+        # The key is the whole listed record, so that the result does not apply to another file of this name.
         listed = replace(saved, problem="", verified=False)
         self._verified[listed] = replace(saved, problem=problem, verified=True)
         return self._verified[listed]

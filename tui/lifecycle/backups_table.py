@@ -39,7 +39,7 @@ def of_snapshot(snapshot: Snapshot) -> SavedState:
 
 
 def of_backup(backup: BackupFile) -> SavedState:
-    """A file with neither snapshots nor volumes is an export."""
+    """The row of a backup file. A file with neither snapshots nor volumes is an export."""
     if (label := backup.label) is None:
         return SavedState(backup.path, "backup", None, backup.size, "unknown", backup.problem)
     parts = [*label.clusters, *([format_count(label.volumes, "volume")] if label.volumes else [])]
@@ -69,7 +69,7 @@ def _size(size: int | None) -> str:
 
 
 def describe_saved(saved: SavedState) -> list[str]:
-    """What a row has no room for."""
+    """The details of a backup or snapshot that its row has no room for."""
     meaning = (
         "A snapshot has the objects of one cluster. It has no keys, so only its own environment can use it."
         if saved.is_snapshot

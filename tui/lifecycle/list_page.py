@@ -35,12 +35,12 @@ def text_column(title: str, text: Callable[[T], str], **options: Any) -> Column[
 
 
 def number_column(title: str, number: Callable[[T], int], **options: Any) -> Column[Row[T]]:
-    """It sorts the highest first."""
+    """A column of numbers that sorts the highest first."""
     return Column(title, lambda row, now: str(number(row.record)), lambda row: (-number(row.record),), **options)
 
 
 def time_column(title: str, time: Callable[[T], float | None], **options: Any) -> Column[Row[T]]:
-    """It sorts the latest first."""
+    """A column of times that sorts the latest first."""
     return Column(title, lambda row, now: _moment(time(row.record)), lambda row: (-(time(row.record) or 0),), **options)
 
 
@@ -48,7 +48,7 @@ def _moment(time: float | None) -> str:
     try:
         return "unknown" if time is None else f"{datetime.fromtimestamp(time):%Y-%m-%d %H:%M}"
     except (OverflowError, ValueError, OSError):
-        # The label of a backup is not verified before it is listed.
+        # The time may be out of range, because a backup's label is listed without being verified.
         return "unknown"
 
 
@@ -113,7 +113,7 @@ class ListPage(TablePage[None], Generic[T], inherit_bindings=False):
         self._records = records
 
     def attempt(self, title: str, work: Callable[[], Awaitable[object]]) -> None:
-        """Start what a key asks for, and report its error."""
+        """Start the work of a key in the background, and show its error as a notice."""
 
         async def reporting() -> None:
             try:
@@ -134,14 +134,14 @@ class ListPage(TablePage[None], Generic[T], inherit_bindings=False):
             raise
 
     def with_marked(self, title: str, work: Callable[[Sequence[T]], Awaitable[object]]) -> None:
-        """Attempt something with the marked records, or else the one under the cursor."""
+        """Attempt work on the marked records, or else on the one under the cursor."""
         if records := [row.record for row in self.lines.chosen]:
             self.attempt(title, partial(work, records))
         else:
             self.show_notice("nothing is selected: the table is empty", "unknown")
 
     def with_one(self, title: str, work: Callable[[T], Awaitable[object]]) -> None:
-        """The same for what takes only one record."""
+        """Like `with_marked`, for work that takes only one record."""
         if (count := len(self.lines.chosen)) > 1:
             self.show_notice(f"{title}: one at a time, {count} are marked", "degraded")
         else:

@@ -67,7 +67,7 @@ def _require_valid(plan: StoredPlan) -> None:
 
 
 class PlansScreen(ListPage[StoredPlan], inherit_bindings=True):
-    """`deploy` returns whether its run has begun, which the main screen then shows."""
+    """Lists a server's plans. `deploy` returns whether its run has begun, which the main screen then shows."""
 
     NAME = "plans"
     KEYS = (("enter", "Steps"), ("A", "Approve"), ("U", "Withdraw the approval"), ("D", "Deploy"), ("esc", "Back"))
@@ -110,7 +110,7 @@ class PlansScreen(ListPage[StoredPlan], inherit_bindings=True):
             return Preview(plan.environment, plan.steps, risks=risks, simulated=plan.simulated, notes=notes)
 
         if not plan.steps:
-            # Such as that of a restore, which has losses all the same.
+            # A plan without steps, such as that of a restore, may still have losses.
             await show_sentences(self, f"Plan of {plan.environment}", [*_sentences(plan), "It has no steps."])
         elif await self.app.push_screen_wait(PlanScreen(self.shared, plan.environment, preview)):
             await self._deploy(plan)

@@ -28,7 +28,7 @@ _RUNNING = Outcome("running", "")
 
 
 class Progress:
-    """A report that a page can show, and a `Printer` for it; it has `begun` with its first line, or with its end."""
+    """A `Printer` that collects a report for a page to show. `begun` is set by its first line or by its end."""
 
     def __init__(self, environment: str, clock: Callable[[], float]) -> None:
         self._environment = environment
@@ -67,7 +67,7 @@ class Progress:
 
 
 class ReportScreen(Page[None], inherit_bindings=False):
-    """Closing it stops nothing; `cancel` asks the user, and then stops the work."""
+    """Shows a report as it arrives. Closing the page stops nothing; `cancel` asks the user, and then stops the work."""
 
     NAME = "report"
     KEYS = (("K", "Cancel"), ("f", "Warnings"), ("esc", "Back, without stopping it"))

@@ -42,7 +42,7 @@ def _table() -> Table[Row[Task]]:
 
 
 class TasksScreen(ListPage[Task], inherit_bindings=True):
-    """`show_run` shows the run that is in progress on the main screen."""
+    """Lists an environment's tasks. `show_run` shows the run in progress on the main screen."""
 
     NAME = "tasks"
     KEYS = (("enter", "Report"), ("m", "Stages"), ("K", "Cancel the task"), ("esc", "Back"))

@@ -45,7 +45,7 @@ def _table() -> Table[Row[Token]]:
 
 
 class TokensScreen(ListPage[Token], inherit_bindings=True):
-    """For the server's administrators."""
+    """Lists a server's tokens and logins, for its administrators."""
 
     NAME = "tokens"
     KEYS = (("n", "New token"), ("del", "Revoke"), ("esc", "Back"))

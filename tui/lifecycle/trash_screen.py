@@ -38,7 +38,7 @@ def _describe(entry: TrashListing) -> str:
 
 
 class TrashScreen(ListPage[TrashListing], inherit_bindings=True):
-    """Calls `restored` after an entry has come back."""
+    """Lists the entries of the trash. Calls `restored` after an entry has been restored."""
 
     NAME = "trash"
     KEYS = (("R", "Restore"), ("del", "Delete for good"), ("space", "Mark"), ("enter", "Details"), ("esc", "Back"))

@@ -87,7 +87,7 @@ class LogFeed:
     application: str = ""
     applications: tuple[str, ...] = ()
     members: str = "pods"
-    """What its pods are called: those of a component are its replicas."""
+    """The word for the feed's pods in the heading; a component's pods are called replicas."""
 
     def open(self, api: ConsoleApi) -> AsyncIterator[Sequence[LogRecord]]:
         """Read the records in batches."""
@@ -151,7 +151,10 @@ class LogFeed:
         return replace(self, query=replace(self.query, previous=not self.query.previous))
 
     def scope_text(self, only_container: str = "") -> str:
-        """The selected part, run and start; a container that alone has written is named, because its lines are not."""
+        """The text for the selected part, run and start time of the log.
+
+        If only one container has written, it is named here, because its lines do not name it.
+        """
         noun = "service" if self.unit else "application" if self.host else "container"
         everything = f"from container {only_container}" if only_container and not self.host else f"all {noun}s"
         parts = [f"{noun} {self.part}" if self.part else everything]

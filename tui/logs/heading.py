@@ -62,7 +62,10 @@ def log_heading(feed: LogFeed, status: LogStatus, style: LineStyle, width: int, 
 
 
 def _first_line(feed: LogFeed, status: LogStatus, width: int, glyphs: Glyphs) -> Line:
-    """In a narrow line, the hint leaves, then the title and the container shrink, so that the state stays whole."""
+    """The heading's first line: title, scope, state and counts.
+
+    If it is too narrow, the hint is dropped and then the title and the container shrink, so that the state stays whole.
+    """
     pods = f" ({status.pods} {feed.members})" if status.pods > 1 and not feed.host and width >= _WIDE else ""
     state, counts = _state(feed, status, glyphs), (Span(_counts(status), "dim"),)
     name = f"Logs of {feed.title}"

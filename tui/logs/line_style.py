@@ -253,7 +253,7 @@ def _distinguish(sources: Sequence[str]) -> dict[str, str]:
 
 
 def _workload(row: Sequence[str]) -> str:
-    """What the names of replicas share, from the parts of a source's name."""
+    """The name that a workload's replicas share, derived from the parts of a source's name."""
     return row[-2].rsplit("-", 1)[0] if row[1:] else ""
 
 

@@ -88,7 +88,7 @@ class LogRows:
         return self._append(added), removed_rows
 
     def lacks_start_of_trace(self, added: int) -> bool:
-        """Whether an added line has made a stack trace pass the filter, whose earlier lines were left out."""
+        """Whether an added line has made a stack trace pass the filter after its earlier lines were left out."""
         if self._find_lines is None:
             return False
         first = self._buffer.end - added

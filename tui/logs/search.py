@@ -83,7 +83,11 @@ class LogSearch:
         return numbers[bisect_left(numbers, first) :]
 
     def _passing(self, query: SearchQuery, first: int) -> set[int]:
-        """Any line of a trace shows all of it, but only its head hides all of it."""
+        """The numbers of the lines that pass a filter, from `first` on.
+
+        A match on any line of a stack trace shows the whole trace, but only a negated match on its first line hides it
+        all.
+        """
         traces, numbers = self._buffer.traces, self._matching(query, first)
         return traces.without_headless(numbers, first) if query.negated else traces.complete(numbers, first)
 

@@ -18,14 +18,14 @@ _PART = re.compile(
 """The lines of a trace, as Java, Python, Node.js and Go print them."""
 
 _MAX_SECONDS = 1.0
-"""A trace is written at once."""
+"""The longest time between the first line of a trace and a later one, since a trace is written at once."""
 
 _MAX_LINES = 2000
-"""How far a trace reaches back, which limits what a filter reads again for each batch."""
+"""The maximum length of a trace, which limits how many lines a filter reads again for each batch."""
 
 
 class Traces:
-    """Knows the first line, or head, of each line that continues another."""
+    """Tracks stack traces: for each line that continues another, it knows the trace's first line, or head."""
 
     def __init__(self) -> None:
         self._heads: dict[int, int] = {}
@@ -47,7 +47,7 @@ class Traces:
         self._open = {source: line for source, line in self._open.items() if line[0] >= first}
 
     def start(self, first: int) -> int:
-        """The earliest line that one from `first` on belongs to."""
+        """The earliest head of the lines from `first` on, or `first` if none is earlier."""
         return min([first, *self._since(first).values()])
 
     def complete(self, numbers: Iterable[int], first: int) -> set[int]:
@@ -66,6 +66,9 @@ class Traces:
 
 
 def _reports_error(text: str) -> bool:
-    """Whether an exception belongs to this line; after any other, it starts a trace of its own."""
+    """Whether a line reports an error, so that a following exception belongs to it.
+
+    After any other line, an exception starts a trace of its own.
+    """
     part = _PART.match(text)
     return bool(part and part["exception"]) or severity(text) in ("warning", "error", "fatal")

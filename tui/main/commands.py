@@ -179,7 +179,7 @@ class Commands:
         if command.words or not isinstance(tab, ObjectsTab) or not tab.lines.mark_finished_pods():
             raise CommandError("no finished pods are shown: open `:pods`, then use `:sanitize` without arguments")
         self._screen.panes.open_pane()
-        # Without the focus, the action would be for the line of the tree.
+        # Without the focus, the action would apply to the tree's selected line.
         self._screen.set_focus(tab.lines)
         if self._screen.chosen:
             await self._screen.run_action("act('delete')")
@@ -395,5 +395,5 @@ class Commands:
 
 
 def _completions(kind: Kind) -> set[str]:
-    """The names that are offered for a kind; one that is called like a built-in kind or a command needs its group."""
+    """The completions for a kind; a name that a built-in kind or a command also has is qualified by its group."""
     return {name if name in kind.names and name not in COMMANDS else kind.id for name in (kind.resource, *kind.short)}

@@ -140,7 +140,7 @@ class KubeContexts:
         await _wait_until(self._has_rows, _LONGEST_HOLD)
         screen.release_frames()
         await _wait_until(self._has_rows, _LONGEST_WAIT)
-        # Time for their frame to reach the terminal.
+        # Give the frame with the rows time to reach the terminal.
         await asyncio.sleep(_LIST_SECONDS)
 
     def _has_rows(self) -> bool:
@@ -215,7 +215,7 @@ class KubeContexts:
         contexts.connecting(cluster)
         self._screen.statuses_changed()
         try:
-            # The first rows go first.
+            # Let the first rows be painted before asking for the details.
             await _wait_until(lambda: not self._screen.holds_frames, _LONGEST_WAIT)
             details = await self._screen.shared.backend().contexts.details(cluster)
             contexts.connected(cluster, details)

@@ -33,7 +33,10 @@ class EnvironmentChanges:
         self._being_destroyed = {name for name, status in statuses.items() if status == "deleting"}
 
     def _leave_vanished_run(self) -> None:
-        """The tab would otherwise go on with the run of whichever environment is selected next."""
+        """Close the tab Deployment if its environment is gone.
+
+        Otherwise it would show the run of whichever environment is selected next.
+        """
         screen, line = self._screen, self._screen.line
         is_gone = line is not None and line.has_document and screen.status_of(line.environment.environment) is None
         if is_gone and screen.pane.tab == "deployment":

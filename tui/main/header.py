@@ -28,9 +28,10 @@ def header_line(
     *,
     shown: Sequence[ClusterRef] = (),
 ) -> Line:
-    """The path on the left, problems and badges on the right; before these, the facts that fit without cutting it.
+    """The header: the selection's path on the left, problems and badges on the right.
 
-    Keys act on the clusters that are `shown` in a table; if these are others, they replace the selection.
+    The cluster's facts precede the problems, as far as they fit without cutting the path. Keys act on the clusters that
+    are `shown` in a table, so these replace the selection if they differ from it.
     """
     glyphs = shared.glyphs
     path = _path(selected, glyphs)
@@ -85,7 +86,10 @@ def _share(label: str, share: float) -> Line:
 
 
 def _problems(statuses: EnvironmentStatuses, glyphs: Glyphs, short: bool) -> Iterator[Span]:
-    """The components in each bad state; an environment that is stale or has no such component counts as one."""
+    """The number of components in each bad state.
+
+    An environment that is stale, or whose fault is in no component, counts as one.
+    """
     shown: tuple[State, ...] = (*FAULTS, "stale")
     counts: Counter[State] = Counter()
     for branch in statuses:

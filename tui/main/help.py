@@ -77,7 +77,10 @@ def help_lines(sections: Iterable[Section], query: str, width: int, glyphs: Glyp
 
 
 def _matches(row: Row, query: str) -> bool:
-    """A single character is a key; of a longer text, all words must occur."""
+    """Whether a row matches a search.
+
+    A single character must be one of its keys; of a longer text, all words must occur.
+    """
     if len(query) == 1:
         return query in row[0].strip("()").split()
     return all(word in " ".join(row).lower() for word in query.lower().split())

@@ -13,7 +13,7 @@ from tui.state.command_parser import SERVER_COMMANDS, Command
 
 
 async def run_unless_kind(screen: BaseScreen, command: Command, shown: Sequence[ClusterRef]) -> bool:
-    """Run the command; False if its word means a kind of the shown clusters."""
+    """Run the command, unless its word names a kind of the shown clusters; returns whether it ran."""
     if not command.is_verb:
         return False
     for cluster in shown:
@@ -24,7 +24,10 @@ async def run_unless_kind(screen: BaseScreen, command: Command, shown: Sequence[
 
 
 def _applies_to(screen: BaseScreen, verb: str, cluster: ClusterRef) -> bool:
-    """Such a cluster is not asked for its kinds: backups are needed most while it does not answer."""
+    """Whether the command applies to the cluster's environment.
+
+    If so, the cluster is not asked for its kinds, because backups are needed most while it does not answer.
+    """
     branch = screen.statuses.get(cluster.environment)
     return branch is not None and bool(branch.status.server or verb not in SERVER_COMMANDS)
 

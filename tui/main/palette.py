@@ -47,7 +47,10 @@ def palette_entries(main: MainScreen) -> Iterator[Entry]:
 
 
 def _entries_of_actions(main: MainScreen) -> Iterator[Entry]:
-    """Those of the selection, those of its environment and clusters, and where to find all others."""
+    """The entries for actions: the selection's, then those of its environment and clusters, then all others.
+
+    The others say what to select for them.
+    """
     selected = main.actions.offers
     names = {offer.action.id for offer in selected}
     nearby = {offer.title: offer for offer in _nearby_offers(main) if offer.action.id not in names}
@@ -61,7 +64,7 @@ def _entries_of_actions(main: MainScreen) -> Iterator[Entry]:
 
 
 def _nearby_offers(main: MainScreen) -> Iterator[Offer]:
-    """What can be done with the clusters of the selected line's environment, short of destroying something."""
+    """The actions for the selected line's environment and its clusters, unless they destroy or act on live objects."""
     selected = main.line
     if selected is None or not selected.has_document:
         return

@@ -91,7 +91,7 @@ class SelectionActions:
         if offer.refusal is not None:
             self._refuse(offer)
         elif needs_no_question(offer):
-            # Each press is meant as one more step.
+            # Each key press is one more step, so a second press must not be dropped or cancel the first.
             start_worker(self._screen, work, "actions", exclusive=False)
         else:
             start_opening(self._screen, work, offer.title, offer.subject)

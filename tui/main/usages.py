@@ -40,7 +40,7 @@ class ClusterUsages:
         screen = self._screen
         sizes: dict[str, tuple[float, float]] = {}
         try:
-            # Rows come first.
+            # Let the table's rows load before asking for the usage.
             while not (screen.pane.filled or screen.pane.filling or len(screen.pane.clusters) > 1):
                 await asyncio.sleep(_POLL_SECONDS)
             async for usage in screen.shared.backend().tables.usage(cluster):

@@ -25,7 +25,7 @@ KEYS = (
 
 @dataclass(frozen=True, slots=True)
 class EndpointRow:
-    """An endpoint in the table; until it is checked, it has the state of what is `behind` it."""
+    """An endpoint in the table. Until it is checked, it has the state of the component or container `behind` it."""
 
     endpoint: EndpointStatus
     behind: State = "unknown"
@@ -38,7 +38,7 @@ class EndpointRow:
 
     @property
     def url(self) -> str:
-        """What a browser opens: any port may be a web server's."""
+        """The URL for a browser. An address without a scheme gets http://, since any port may be a web server's."""
         return self.address if "://" in self.address else f"http://{self.address}"
 
     @property
@@ -75,7 +75,10 @@ def endpoint_table(results: Results) -> Table[EndpointRow]:
 
 
 def _state(results: Results, row: EndpointRow) -> State:
-    """A check may be old, so it never hides what is wrong behind the endpoint now."""
+    """A row's state, from its last check.
+
+    The check may be old, so it never hides a current fault behind the endpoint.
+    """
     if row.key not in results:
         return row.behind
     checked = reachability_state(results, row.key)

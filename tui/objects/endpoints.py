@@ -51,12 +51,12 @@ def address_of(endpoint: EndpointStatus) -> str:
 
 
 def name_of(endpoint: EndpointStatus) -> str:
-    """The application after its component, unless both have one name."""
+    """An endpoint's name as "component/application", or one name if the two are equal."""
     return "/".join(dict.fromkeys((endpoint.component, endpoint.application)))
 
 
 def scope_rank(endpoint: EndpointStatus) -> int:
-    """0 for the widest scope."""
+    """The sort rank of an endpoint's scope, 0 for the widest."""
     return _ORDER.index(endpoint.scope)
 
 

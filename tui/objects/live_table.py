@@ -62,12 +62,12 @@ _WORTH = {title: worth for worth, title in enumerate(("IP", "", *_USEFUL, _OWN, 
 """The order in which columns leave a narrow table; "" stands for all others. Signs of trouble stay longest."""
 
 _CONTAINER_WORTH = {_AGE: _WORTH[""], "KIND": _WORTH["PORTS"], "IMAGE": _WORTH["REQUESTS"]}
-"""Containers are opened for their probes, limits and images."""
+"""Adjusted priorities for the table of containers, which users open for probes, limits and images."""
 
 _CONTAINER_SETTINGS = ("REQUESTS", "LIMITS", "PROBES", "PORTS")
 
 _natural = lru_cache(maxsize=4096)(natural_key)
-"""Thousands of rows have the same few states and nodes."""
+"""Cached, because thousands of rows have the same few states and nodes."""
 
 
 def live_table(
@@ -180,7 +180,7 @@ def _column(column: LiveColumn) -> Column[LiveRow]:
 
 
 def _ranked(column: Column[LiveRow], shape: TableShape) -> Column[LiveRow]:
-    """The column with its claim to room in a narrow table."""
+    """The column with its priority, which decides when it is dropped from a narrow table."""
     worths = _WORTH | _CONTAINER_WORTH if shape.kind == CONTAINERS else _WORTH
     worth = worths.get(column.title, 0 if column.wide else _WORTH[""])
     if shape.kind == CONTAINERS and column.title in _CONTAINER_SETTINGS:
@@ -194,7 +194,7 @@ def _naturally(column: LiveColumn, row: LiveRow) -> SortKey:
 
 
 def _by_name(row: LiveRow) -> SortKey:
-    """Containers are in the order in which they start."""
+    """The sort key for the name column. Containers sort in the order in which they start."""
     return row.place if isinstance(row, TreeRow) else (natural_key(row.name), row.namespace)
 
 

@@ -129,7 +129,7 @@ def contents_view(row: LiveRow) -> ObjectView | None:
 
 
 def _beside(row: LiveRow, resource: str, noun: str = "", **selection: Any) -> ObjectView:
-    """Objects in the namespace of this one."""
+    """A view of related objects in the row's namespace."""
     query = TableQuery((row.cluster,), resource, (row.namespace,), **selection)
     return ObjectView(query, f"{noun or resource} of {row.name}")
 
@@ -141,7 +141,10 @@ def _selector(row: LiveRow) -> str:
 
 
 def _pods(row: LiveRow) -> ObjectView | None:
-    """The pods that a workload owns: its selector may match those of others, too."""
+    """A view of the pods that a workload owns.
+
+    It filters by owner, because the selector may also match others' pods.
+    """
     labels, indirect = _selector(row), row.kind.built_in == "Deployment"
     return _beside(row, "pods", labels=labels, owner=row.target.uid, through_replica_sets=indirect) if labels else None
 
@@ -185,10 +188,10 @@ _CONTENTS: Mapping[str, Callable[[LiveRow], ObjectView | None]] = {
     **dict.fromkeys(("ServiceAccount", USERS.id, GROUPS.id), _permissions),
     PERMISSIONS.id: lambda row: view_of_object(row.row.binding),
 }
-"""What `enter` opens, by the name of a built-in kind or the id of another one."""
+"""The view that `enter` opens for a row, by the name of a built-in kind or the id of another kind."""
 
 ENTER_HINTS = {
     **dict.fromkeys((USERS, GROUPS), (("enter", "What it may do"),)),
     PERMISSIONS: (("enter", "Its binding"),),
 }
-"""For the key line of tables whose rows have no actions."""
+"""The hints for `enter` in the key line of tables whose rows have no actions."""

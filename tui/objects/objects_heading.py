@@ -42,7 +42,7 @@ class TableStatus:
     sources: Sequence[SourceState] = ()
     has_finished_pods: bool = False
     path: tuple[str, ...] = ()
-    """That of the selected line, which the header shows; its context is not named again."""
+    """The path of the selected line. The header shows it, so the table's heading does not repeat its context."""
 
 
 def objects_heading(status: TableStatus, width: int, now: float, glyphs: Glyphs) -> list[Line]:
@@ -120,7 +120,7 @@ def _is_unreadable(source: SourceState) -> bool:
 
 
 def host_lines(host: ComponentStatus, keys: Mapping[str, str], glyphs: Glyphs) -> list[Line]:
-    """In place of objects, the containers of a Docker host, then what can be done with them."""
+    """The lines shown instead of objects for a Docker host: its containers, then the keys that act on them."""
     containers = ((item.name, item.status, str(item.restarts), age_text(item.age_seconds)) for item in host.instances)
     header, *rows = aligned([("NAME", "STATUS", "RESTARTS", "AGE"), *containers])
     title = Span(f"Docker host {host.name}", "strong"), Span(f"   {format_count(len(rows), 'container')}", "dim")

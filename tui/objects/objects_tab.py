@@ -141,7 +141,7 @@ class ObjectsTab(NamespaceKeys):
 
     def open(self, view: ObjectView) -> None:
         """Show a view on top of the current one, or return to it if it is below."""
-        # A table whose kind was never found is nothing to return to.
+        # Replace a table whose kind was never found, since there is no point in returning to it.
         if self._views.push(view, replacing=self._listing is None and (len(self._views) > 1 or self._first is None)):
             self._read()
             self.post_message(ViewOpening(self._is_loading))

@@ -41,7 +41,7 @@ class ClusterPulse:
     trouble: str = ""
     usage: Usage = field(default_factory=lambda: Usage(False))
     allocatable: Mapping[tuple[str, Resource], float] = field(default_factory=dict)
-    """By the name of the node."""
+    """The allocatable amount of each resource, keyed by node name and resource."""
 
 
 def _current_warnings(pulse: ClusterPulse, now: float) -> Iterator[tuple[float, LiveRow]]:
@@ -151,7 +151,7 @@ def _pods(pulse: ClusterPulse, glyphs: Glyphs) -> Line:
 
 
 def _usage(pulse: ClusterPulse, resource: Resource, glyphs: Glyphs) -> Line:
-    """What the measured nodes use, and its share of what they have if the user may read that."""
+    """The measured nodes' usage of a resource, with its share of their capacity if the user may read that."""
     title, text = ("CPU", cpu_text) if resource == "cpu" else ("memory", memory_text)
     used = sum(getattr(points[-1], resource) for points in pulse.usage.nodes.values())
     sizes = [pulse.allocatable.get((name, resource), 0) for name in pulse.usage.nodes]

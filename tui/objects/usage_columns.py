@@ -118,7 +118,10 @@ class _Meter:
         return percent
 
     def _container_percents(self, pod: LiveRow) -> Iterator[float]:
-        """A pod without a limit may have containers that are about to reach theirs."""
+        """Each container's usage as a percentage of its limit.
+
+        A pod without a limit may have containers that are about to reach theirs.
+        """
         if pod.kind.built_in != "Pod" or (isinstance(pod, TreeRow) and pod.container):
             return
         for container in (*pod.row.spec.containers, *pod.row.spec.init_containers):

@@ -35,7 +35,7 @@ class PlanScreen(Page[bool], inherit_bindings=False):
     def __init__(
         self, shared: SharedState, environment: str, read: Callable[[], Awaitable[Preview]] | None = None
     ) -> None:
-        """`read` returns another plan than that of the draft."""
+        """`read` supplies the plan to show instead of the draft's."""
         super().__init__(shared)
         self._read_plan = read or (lambda: shared.backend().runs.preview(environment))
         self._environment = environment

@@ -77,7 +77,7 @@ class RunPane(Stack):
         return self.report if self._only_report else self.stages
 
     def show_run(self, environment: str, run: RunView | None, instead: str = "") -> None:
-        """Show the stages of another run, or without one a sentence `instead`."""
+        """Show the stages of another run or, if `run` is None, the sentence `instead`."""
         self.environment, self.run, self.instead = environment, run, instead
         self.report.clear()
         self.stages.show_run(run, Surroundings(environment, self._latest, keys=self.shared.keys))

@@ -34,7 +34,10 @@ LIFECYCLE_COMMANDS = {
     "trash": "show the trash; restore an entry or empty it",
     **SERVER_COMMANDS,
 }
-"""Clusters may have kinds of these names, as with Velero or Tekton; with any argument, the word means the kind."""
+"""The commands for backups, the trash and a server's records.
+
+Clusters may have kinds with the same names, as with Velero or Tekton; with any argument, the word means the kind.
+"""
 
 COMMANDS: dict[str, str] = {
     "ctx": "select a cluster",
@@ -146,7 +149,7 @@ FIELDS = "--field-selector="
 """kubectl's flag for field selectors."""
 
 OWNER = "--owner="
-"""Followed by a uid, it selects what this object owns."""
+"""The option that, followed by a uid, selects the objects that this object owns."""
 
 _WORD = re.compile(r"(?:\s(?:not)?in\s?\([^()]*\)|\S)+")
 """A word; a selector such as "track in (a,b)" is one."""

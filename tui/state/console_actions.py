@@ -219,7 +219,7 @@ class Offer:
 
     @property
     def subject(self) -> str:
-        """Identifies what the action applies to, also among namesakes."""
+        """A key that identifies the action's target, even among targets with the same name."""
         return repr((self.selection.environment.environment, self.selection.place, self.selection.objects))
 
 
@@ -320,7 +320,7 @@ def _offer(action: Action, selection: Selection, allowed: Permissions) -> Offer:
 def missing_role(
     needed: str | None, status: EnvironmentStatus, identity: Identity | None, place: str = ""
 ) -> str | None:
-    """What the user lacks for an action that the environment's server must allow; None if nothing."""
+    """The text that says which role the user lacks for an action on the environment's server; None if none."""
     if (
         needed is None
         or identity is None

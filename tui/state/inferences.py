@@ -1,4 +1,4 @@
-"""What follows from a status and the one before it, and the words for the states of components."""
+"""Derives further state from a status and the previous one, and provides the labels for components' states."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _LABELS = {
     "Unreachable": "unreachable",
     "GatewaysFailing": "may be unreachable",
 }
-"""The reasons that say more than a state does, the most telling first."""
+"""The labels for condition reasons that say more than a state does, the most informative first."""
 
 
 def with_inferences(status: EnvironmentStatus, before: EnvironmentStatus) -> EnvironmentStatus:

@@ -51,7 +51,7 @@ _GENERAL: Mapping[str, KeyHint] = {
 
 _PALETTE = KeyHint("ctrl+p", "Palette", "app.command_palette")
 _BEFORE_PALETTE = 4
-"""Actions that precede the palette, which leads to all that do not fit."""
+"""The number of actions shown before the palette's key, which leads to all the actions that do not fit."""
 
 _HIDDEN_TREE = KeyHint("tab", "Contexts", "other_pane(1)")
 

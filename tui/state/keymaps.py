@@ -84,7 +84,7 @@ _YIELDING: Mapping[str, Mapping[str, str]] = {
     "ctrl+z": {"app.suspend": NO_KEY},
     "m": {"objects.notify": NO_KEY},
 }
-"""Default keys that older settings may use for something else, with the keys that their bindings have then."""
+"""Default keys that older settings may use for something else, each with the keys that its binding gets instead."""
 
 K9S_KEYS = frozenset(key for keys in K9S.values() for key in keys.split(","))
 

@@ -18,7 +18,10 @@ def _require_idle(selection: Selection) -> str | None:
 
 
 def _require_deployable(selection: Selection) -> str | None:
-    """The backend applies the guardrails about `deploy` to whatever deploys a cluster again."""
+    """Why the selection cannot be deployed, or None.
+
+    The backend applies the guardrails about `deploy` to every action that deploys a cluster again.
+    """
     return guardrails.refusal(_DEPLOY, selection) or _DEPLOY.guard(selection)
 
 
@@ -66,4 +69,4 @@ SERVER_ACTIONS = {
     "send": "deploy",
     "recover": "restore",
 }
-"""The action that a server must allow for each."""
+"""For each of these actions, the action that a server must allow."""

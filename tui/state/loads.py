@@ -1,4 +1,4 @@
-"""How full nodes are: what they use of their allocatable CPU and memory."""
+"""The load of nodes: their usage of their allocatable CPU and memory."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 
 class Load(NamedTuple):
-    """Cores and bytes in use, and those that there are, 0 if unknown."""
+    """The cores and bytes in use, and their totals, which are 0 if unknown."""
 
     cpu: float
     memory: float
@@ -19,7 +19,7 @@ NodeLoads = Mapping[str, Load]
 
 
 def total_load(loads: Collection[Load]) -> Load | None:
-    """The sum, None of nothing; it has totals only if all of them are known."""
+    """The sum of the loads, or None if there are none. It has totals only if all of them are known."""
     if not loads:
         return None
     total = Load(*map(sum, zip(*loads, strict=True)))

@@ -105,7 +105,7 @@ class TreeLine:
 
     @property
     def noun(self) -> str:
-        """What the line is; as in the tables, a pod is always one of Kubernetes."""
+        """The noun for this line's kind. As in the tables, "pod" always means a Kubernetes pod."""
         return {
             "pod": "workload",
             "replica": "pod",

@@ -19,7 +19,7 @@ _TIMEOUT = 3.0
 """Seconds for a program to take the text; a display that is gone may never answer."""
 
 _TMUX: Sequence[Command] = (("tmux", "load-buffer", "-w", "-"), ("tmux", "load-buffer", "-"))
-"""`-w` passes the text on to the terminal (tmux(1)); older versions refuse it."""
+"""The tmux commands to try in turn. `-w` passes the text on to the terminal (tmux(1)), but older versions refuse it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,8 +31,11 @@ class Attempt:
 
 
 async def copy_with_programs(text: str, subject: str, environ: Mapping[str, str]) -> tuple[str, State]:
-    """Copy a text that the terminal was sent as well; returns the notice, which calls it `subject`."""
-    # Both, because a tmux that was started on a desktop may be attached from elsewhere.
+    """Copy a text to the desktop's clipboard and to tmux, after it was sent to the terminal.
+
+    Returns the notice for the user, which calls the text `subject`.
+    """
+    # Try both, because a tmux that was started on a desktop may be attached from elsewhere.
     places = (desktop_commands(environ), _TMUX if environ.get("TMUX") else ())
     desktop, tmux = await asyncio.gather(*(asyncio.to_thread(_try, commands, text, environ) for commands in places))
     return _describe(subject, desktop, tmux)
@@ -61,7 +64,10 @@ def _try(commands: Sequence[Command], text: str, environ: Mapping[str, str]) -> 
 
 
 def _run(command: Command, text: str, environ: Mapping[str, str]) -> str:
-    """Give a program the text as its input, because anyone can read arguments; returns how it failed, or ""."""
+    """Run a program with the text as its input; returns how it failed, or "".
+
+    The text is not passed as an argument, because anyone can read those.
+    """
     # xclip leaves a process that serves the text: it would hold a pipe open, and must outlive the terminal.
     discard = subprocess.DEVNULL
     try:

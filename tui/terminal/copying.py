@@ -1,4 +1,4 @@
-"""Gets text out of the console: what a key copies, and what the mouse selects."""
+"""Copies text out of the console, by a key or by a mouse selection."""
 
 from __future__ import annotations
 
@@ -70,7 +70,8 @@ class CopyingApp(OrderedKeysApp, inherit_bindings=False):
     # Selecting
 
     async def on_event(self, event: Event) -> None:
-        # Here, because a widget would get the button's release only after the app has made a click of it.
+        # Handled in the app, because a widget would get the button's release only after the app has turned it into a
+        # click.
         if isinstance(event, MouseEvent) and not event.is_forwarded:
             self._follow_mouse(event)
         elif isinstance(event, Key | Resize):

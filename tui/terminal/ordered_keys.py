@@ -102,7 +102,7 @@ class OrderedKeysApp(DiscreetApp, inherit_bindings=False):
                 self.screen.set_focus(prompts[-1])
 
     def explain_key(self, event: Key) -> str:
-        """What to tell the user about a key without a binding; widgets with `on_key` may have a use for it."""
+        """The message for a key without a binding. Widgets with `on_key` may still have a use for the key."""
         chain = (self.focused or self.screen).ancestors_with_self
         if not event.is_printable or (event.key.isascii() and any(hasattr(node, "on_key") for node in chain)):
             return ""

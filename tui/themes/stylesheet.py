@@ -24,6 +24,6 @@ class QuickStylesheet(Stylesheet):
             _APPLIED[node] = rules
             super().replace_rules(node, rules)
             return
-        # What it inherits, or the theme's tones, may have changed.
+        # The rules are the same, but inherited styles or the theme's tones may have changed.
         node.notify_style_update()
         node.refresh()

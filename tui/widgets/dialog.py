@@ -25,7 +25,7 @@ class StackedScreen(Screen[ScreenResultType], inherit_bindings=False):
 
     def dismiss(self, result: ScreenResultType | None = None) -> AwaitComplete:
         if self.app.screen_stack[-1:] == [self]:
-            # Textual cancels them only after it has removed the widgets that they fill.
+            # Cancel the workers now: Textual does so only after it has removed the widgets that they fill.
             for node in self.walk_children(with_self=True):
                 self.workers.cancel_node(node)
             return super().dismiss(result)

@@ -43,7 +43,10 @@ def worst(states: Iterable[State]) -> State:
 
 
 def environment_state(environment: EnvironmentStatus) -> State:
-    """The state of an environment; one that is deployed has that of its health, or a mark for a notice."""
+    """The state of an environment.
+
+    For a deployed one it follows from its health, or marks a notice if it is healthy.
+    """
     if environment.status in _ENVIRONMENT and not _runs_with_draft(environment):
         return _ENVIRONMENT[environment.status]
     verdict = verdict_of(environment)

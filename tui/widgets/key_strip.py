@@ -1,4 +1,4 @@
-"""The keys at the bottom of a screen, which give way to what the user is waiting for."""
+"""The key hints at the bottom of a screen, which are replaced by a message while the user waits for something."""
 
 from __future__ import annotations
 
@@ -12,11 +12,14 @@ from tui.widgets.strip_line import StripLine
 from tui.widgets.text import EMPTY, Line, Span
 
 _TYPING_KEYS = (Span(" enter ", "key"), Span("Confirm "), Span(" esc ", "key"), Span("Cancel "))
-"""In a prompt, letters are text."""
+"""The hints shown while a prompt has the focus, where letters are text instead of keys."""
 
 
 class KeyStrip(StripLine):
-    """A wait replaces the first line, so that showing it needs no layout and moves nothing."""
+    """Shows key hints, or a wait message.
+
+    The message replaces the first line, so that showing it needs no layout and moves nothing.
+    """
 
     DEFAULT_CSS = "KeyStrip { background: $panel; }"
 
@@ -32,7 +35,7 @@ class KeyStrip(StripLine):
 
     @property
     def wait(self) -> str:
-        """The latest wait; none behind a dialog or page, for there it is the user's turn."""
+        """The latest wait message; "" while a dialog or page is on top, because then it is the user's turn."""
         return (
             next(reversed(self._waits.values())) if self._waits and self.app.screen_stack[-1:] == [self.screen] else ""
         )

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 @dataclass
 class Notice(Message):
-    """A notice for the user, which goes as soon as it no longer `holds`; a `lasting` one does not age."""
+    """A notice for the user, which disappears as soon as it no longer `holds`; a `lasting` one does not expire."""
 
     text: str
     state: State = "failed"

@@ -15,7 +15,7 @@ _SECONDS: Mapping[State, float] = {"ready": 10, "unknown": 10, "degraded": 20}
 """How long notices stay without a key; failures and work in progress have no limit."""
 
 _NOTICING_SECONDS = 1.5
-"""A key this soon after a notice was typed without having seen it."""
+"""A key pressed this soon after a notice appeared was typed before the user could see it."""
 
 _CHECK_INTERVAL = 0.2
 

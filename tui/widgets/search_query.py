@@ -26,7 +26,10 @@ _FIXED = re.compile(r"(?:\\[dDwWsS\W]|[^\\.^$*+?{}\[\]|()]|\.(?!\*))*")
 """A part of a pattern that always takes the same number of characters."""
 
 _PATTERN_SIGN = re.compile(r"\S\|\S|\.[*+]|\\[bdsw.\[(]|^\^|\$$|\[\w-\w")
-"""What marks a pattern without slashes; `[ERROR]`, `main()`, `/cart?id=1` and `GET | 200` are text in a log."""
+"""The signs that mark a regular expression without slashes.
+
+`[ERROR]`, `main()`, `/cart?id=1` and `GET | 200` do not match, because they are ordinary text in a log.
+"""
 
 _ORDERS: Mapping[str, Callable[[float, float], bool]] = {
     ">": operator.gt,

@@ -21,7 +21,10 @@ class StripLine(LineView, can_focus=False, inherit_bindings=False):
 
     @property
     def is_selectable(self) -> bool:
-        """Keys, tabs and answers are buttons: a click counts even if the mouse slips."""
+        """Whether the mouse selects text here.
+
+        Keys, tabs and answers are buttons, where a click counts even if the mouse slips.
+        """
         return not hasattr(self, "on_click")
 
     def get_content_height(self, container: Size, viewport: Size, width: int) -> int:

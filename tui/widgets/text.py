@@ -12,7 +12,7 @@ from core.support.lazy_dataclasses import dataclass
 from tui.widgets.cells import cells, cut, wrap_words
 
 _GENERATED_END = re.compile("-[bcdfghjklmnpqrstvwxz2456789]{5}")
-"""What Kubernetes appends to a generated name (apimachinery, pkg/util/rand)."""
+"""The random suffix that Kubernetes appends to a generated name (apimachinery, pkg/util/rand)."""
 
 Tone = Literal[
     "text",

@@ -32,7 +32,7 @@ class TextSelection:
         return self._lines[number]
 
     def extend(self, end: Offset) -> None:
-        """Select up to here; above or below the view, scroll by that distance."""
+        """Extend the selection to this cell. If it is above or below the view, scroll by that distance."""
         top = clamp(self.top + end.y - clamp(end.y, 0, self._height - 1), 0, self._last_top)
         self.scrolled |= top != self.top
         self.top = top

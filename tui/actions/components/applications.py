@@ -19,7 +19,7 @@ _STATS_SECONDS = 5.0
 
 
 async def passwords(screen: MainView, offer: Offer) -> None:
-    """Show a generated password as the value of a Secret is shown."""
+    """Show a generated password in the same way as the value of a Secret."""
     environment, place = offer.selection.environment.environment, offer.selection.place
     generated = await screen.shared.backend().applications.passwords(environment, place)
     if generated:
@@ -34,7 +34,7 @@ async def passwords(screen: MainView, offer: Offer) -> None:
 
 
 async def stats(screen: MainView, offer: Offer) -> None:
-    """Show what the containers use, with regular updates."""
+    """Show the containers' resource usage, with regular updates."""
     environment, place = offer.selection.environment.environment, offer.selection.place
 
     async def read() -> str:

@@ -68,7 +68,10 @@ async def set_control_planes(screen: MainView, offer: Offer) -> None:
 
 
 async def _plan_with(screen: MainView, environment: str, cluster: str, path: Sequence[str], value: str | int) -> None:
-    """Put a value into the draft, whose other changes are neither lost nor deployed unasked."""
+    """Set a value in the draft, and show the plan.
+
+    The draft's other changes are neither lost nor deployed without asking.
+    """
     if not await resolve_stale_draft(screen, environment):
         return
     documents = screen.shared.backend().documents

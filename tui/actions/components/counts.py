@@ -50,7 +50,7 @@ async def set_count(screen: MainView, offer: Offer) -> None:
 
 
 def _count_of(offer: Offer) -> _Count:
-    # It imports pydantic, which a console with only a kubeconfig does without.
+    # Imported late, because it imports pydantic, which a console with only a kubeconfig does not need.
     from core.model.schema.pod import MAX_REPLICAS
 
     component, noun = offer.selection.component, offer.action.id.removeprefix("set-")
@@ -74,7 +74,10 @@ async def _scale(screen: MainView, offer: Offer, count: _Count, wanted: int) -> 
 
 
 async def _checked_steps(screen: MainView, offer: Offer, wanted: int, direction: str) -> Sequence[PlanStep]:
-    """The plan, unless a guardrail denies scaling in this direction or the run is certain to fail."""
+    """The steps of the scaling.
+
+    Raises `Refusal` if a guardrail denies this direction, or the run is certain to fail.
+    """
     selection, name = offer.selection, offer.action.id
     if reason := action(f"{SCALING_OF[name]}-{direction}").refusal(selection):
         raise Refusal(reason)

@@ -53,7 +53,7 @@ async def _choose(screen: MainView, names: Sequence[str]) -> str:
 
 
 def _allowed(screen: MainView, status: EnvironmentStatus, action: str) -> Offer:
-    """The offer for the environment as it is now. Raises its refusal."""
+    """The offer of an action for the environment as it is now. Raises `Refusal` if the action is refused."""
     offer = offer_on(screen.status_of(status.environment) or status, action, screen.shared.permissions)
     if offer.refusal is not None:
         raise Refusal(offer.refusal)
@@ -66,7 +66,7 @@ async def _backup(screen: MainView, status: EnvironmentStatus) -> None:
 
 async def _backups(screen: MainView, status: EnvironmentStatus) -> None:
     async def restore_from(file: Location) -> bool:
-        # A restore is refused where a recovery is.
+        # A restore is refused whenever a recovery would be.
         _allowed(screen, status, "recover")
         return await restore(screen, file)
 

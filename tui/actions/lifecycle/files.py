@@ -61,7 +61,7 @@ async def _write(screen: MainView, job: Job, question: Question, fields: Sequenc
     )
     if not (values := await ask_with_new_passphrase(screen, question, [directory, *fields])):
         return
-    # Unlike the names of `maintain --to`, which deletes its old files.
+    # The name differs from those of `maintain --to`, so that its deletion of old files spares this one.
     name = f"{job.environment}-{datetime.fromtimestamp(screen.shared.clock()):%Y-%m-%d-%H%M%S}.{job.action}"
     file, part = expand_location(str(values["directory"])) / name, str(values.get("part", "")).removeprefix(_ALL)
     remember_directory(file.parent)

@@ -20,7 +20,10 @@ from tui.widgets.messages import Notice
 
 
 def _start(screen: MainView, title: str, job: Job) -> tuple[Progress, list[Exception]]:
-    """The job's progress, and a list that gets its error; a notice says how it ends, whatever is shown by then."""
+    """Start a job; returns its progress, and a list that receives its error.
+
+    A notice reports the outcome, whichever screen is shown by then.
+    """
     progress, errors = Progress(job.environment, screen.shared.clock), list[Exception]()
 
     async def follow() -> None:
@@ -51,7 +54,9 @@ async def report_job(screen: MainView, title: str, job: Job) -> None:
 
 
 async def run_job(screen: MainView, title: str, job: Job) -> bool:
-    """Start a job that is a run, and follow it; False if it meets further losses, and the user does not accept them.
+    """Start a job that is a run, and follow it.
+
+    Returns False if it would cause further losses that the user does not accept.
 
     Raises:
         Trouble: it could not begin.
@@ -66,13 +71,16 @@ async def run_job(screen: MainView, title: str, job: Job) -> bool:
     if screen.status_of(job.environment) is None:
         screen.action_retry()
     await screen.show_run(job.environment)
-    # It says whom a server's task waits for, while the tab still shows another run.
+    # The first line says whom a server's task waits for, while the tab still shows another run.
     screen.show_notice(Notice(f"{title}: {progress.lines[0].text}", progress.state, lambda: len(progress.lines) == 1))
     return True
 
 
 async def accept_refused(screen: MainView, environment: str, error: Exception) -> tuple[str, ...] | None:
-    """Ask for the losses that a refusal names; any other error is raised again."""
+    """Ask the user to accept the losses that a refusal names; returns their names, or None if the user declines.
+
+    Any other error is raised again.
+    """
     if not (isinstance(error, NotAccepted) and error.losses):
         raise error
     return tuple(names_to_accept(error.losses)) if await accept_losses(screen, environment, error.losses) else None

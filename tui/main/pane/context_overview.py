@@ -1,4 +1,4 @@
-"""The overview of a kubeconfig's context: its server, its user, how full it is, and why it cannot connect."""
+"""The overview of a kubeconfig's context: its server, its user, its resource usage, and why it cannot connect."""
 
 from __future__ import annotations
 

@@ -24,7 +24,7 @@ _MOST_ADDRESSES = 8
 
 
 def environment_overview(line: TreeLine, readings: Readings, shared: SharedState) -> Sheet:
-    """Everything that is known about a line; unless it is well, its conditions come before usage and upkeep."""
+    """The overview of a tree item. Unless the item is healthy, its conditions come before usage and upkeep."""
     hints, now = Hints(line, shared), shared.clock()
     own = line.component if line.is_component else None
     routine = {

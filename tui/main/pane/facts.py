@@ -1,4 +1,4 @@
-"""What a line of an environment consists of, and the facts that its status has about it."""
+"""Detail rows for the selected tree item: its components, machines and pods, and the facts from its status."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ from tui.widgets.text import format_count
 Facts = list[tuple[str, str]]
 
 _MOST_ROWS = 12
-"""Of machines or pods; the tree has all of them."""
+"""The maximum number of rows for machines or pods; the tree shows all of them."""
 
 _COUNTED = {"KubernetesPod": "pod", "DockerStandaloneHost": "container"}
 
 
 def parts_of(line: TreeLine) -> list[ComponentStatus]:
-    """The components of an environment, a cluster with those in it, or the one that a line belongs to."""
+    """The components of a tree item: all for an environment, a cluster with those in it, else the item's own one."""
     if line.component is None:
         return list(line.environment.components)
     inside = (part for part in line.environment.components if part.cluster == line.component.name)
@@ -43,7 +43,7 @@ def instances_of(line: TreeLine) -> list[InstanceStatus]:
 
 
 def counts(line: TreeLine) -> str:
-    """How many of its machines, pods or containers are ready; "" unless that was just seen."""
+    """How many of an item's machines, pods or containers are ready, as text; "" if the status is not current."""
     is_current = line.branch.live and line.branch.stale_since is None
     if not is_current or line.node or line.instance or any(part.seen is not None for part in parts_of(line)):
         return ""
@@ -121,7 +121,7 @@ def _environment_facts(line: TreeLine) -> Facts:
 
 
 def _cluster_facts(cluster: ComponentStatus) -> list[tuple[str, str, str]]:
-    """Each fact after the key of the group of machines that also shows it."""
+    """A cluster's facts as (group, label, value); `group` is the key of the machine group that also shows the fact."""
     api = next((node.address for node in cluster.nodes if node.is_control_plane), "")
     return [
         ("control-plane", "API", f"https://{api}:6443" if api else ""),

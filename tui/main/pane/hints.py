@@ -11,11 +11,11 @@ from tui.state.tree import TreeLine
 from tui.widgets.text import EMPTY, Line, Span
 
 DEFAULT_KEYS = {"tree.retry": "f5", "pane.endpoints": "2", "pane.deployment": "7", "app.palette": "ctrl+p"}
-"""The bindings that overviews name."""
+"""The default keys of the bindings that overviews mention."""
 
 
 class Hints:
-    """Keys with their titles."""
+    """Formats key hints, each a key with its title, for the selected tree item."""
 
     def __init__(self, line: TreeLine, shared: SharedState) -> None:
         self._offers = offers(line, shared.permissions)

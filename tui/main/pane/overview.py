@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 class Glance(StripLine):
-    """The gist of the overview; the main screen shows it where the pane does not fit beside the tree."""
+    """A short form of the overview, which the main screen shows when the pane does not fit beside the tree."""
 
     DEFAULT_CSS = "Glance { display: none; height: 5; max-height: 30%; padding: 0 1; }"
 
@@ -73,7 +73,7 @@ class Overview(LineView):
 
 
 def title_of(line: TreeLine) -> str:
-    """The pane's title: the name of the selection and what it is; the header names a context."""
+    """The pane's title: the selected item's name and kind. A context's name is left to the header."""
     if not line.has_document:
         return "Context" if line.kind == "context" else f"{line.name}   {line.kind}"
     if line.component is None:

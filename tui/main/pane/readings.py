@@ -1,4 +1,4 @@
-"""What an overview needs besides the status; it is read in the background while its line is selected."""
+"""Reads the data that an overview needs besides the status, in the background while its tree item is selected."""
 
 from __future__ import annotations
 
@@ -40,7 +40,10 @@ class Reading(Generic[S, T]):
         self.trouble = ""
 
     def follow(self, owner: Widget, changed: Callable[[], None], subject: S | None, occasion: object = None) -> None:
-        """Read about this subject from now on, at once if it or the occasion is new; None stops."""
+        """Keep reading about this subject, starting at once if it or the occasion has changed.
+
+        None stops the reading.
+        """
         if subject == self._subject and (subject is None or occasion == self._occasion):
             return
         if subject != self._subject:

@@ -1,4 +1,4 @@
-"""How full the selected line is."""
+"""The CPU and memory rows of the overview."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Whether a line of an environment is well; if it is not, why, and which keys help."""
+"""The health section of the overview: whether the selected item is healthy and, if not, why and which keys help."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def verdict(line: TreeLine, diagnosis: str, hints: Hints, now: float) -> Sheet:
 
 
 def _failing_applications(line: TreeLine) -> list[str]:
-    """A sound cluster is only half the answer."""
+    """A remark that names the applications with a fault, which a healthy cluster would otherwise hide."""
     names = [part.name for part in parts_of(line) if component_state(line.environment, part) in FAULTS]
     return [f"applications with a fault: {', '.join(names)}"] if names else []
 
@@ -59,7 +59,7 @@ def _label(line: TreeLine) -> str:
 
 
 def _causes(line: TreeLine) -> Iterator[str]:
-    """What the status itself says, the most specific first."""
+    """The causes of an item's faults according to its status, the most specific first."""
     if line.component is None or line.is_component:
         for part in parts_of(line):
             name = "" if part is line.component else f"{part.name}: "
