@@ -131,7 +131,10 @@ class TeamBackend(BaseBackend):
 
     @property
     def jobs(self) -> JobsApi:
-        """Always local: the process of a job has this home's login, and its files are on this computer."""
+        """The part for background jobs, which is always local.
+
+        A job's process has this home's login, and its files are on this computer.
+        """
         return self._local.jobs
 
     @cached_property

@@ -47,7 +47,7 @@ _ANSWER_SECONDS = 900.0
 
 
 class NotSent(Unreachable):
-    """No connection came about, so the server has not got the request."""
+    """No connection was established, so the server has not received the request."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,7 +77,7 @@ class Client:
     def __init__(self, home: Path, login: ServerLogin) -> None:
         self.home, self.server = home, login.server
         self.version = own_version()
-        """The server's, once it has answered."""
+        """The server's version, once it has answered."""
         self._login = login
         self._session: ClientSession | None = None
         self._renewing: asyncio.Task[None] | None = None
@@ -157,7 +157,8 @@ class Client:
             except (Unreachable, TooMany) as error:
                 await patience.wait(error)
             except (LoginRequired, NotAllowed):
-                # The server ends a stream at each change of rights; a renewed login or the new role may do.
+                # The server ends a stream whenever rights change. Retry once: a renewed login or the new role may
+                # suffice.
                 if was_refused:
                     raise
                 was_refused = True
@@ -221,7 +222,7 @@ class Client:
         except (ClientError, TimeoutError) as error:
             cause = getattr(error, "certificate_error", None) or getattr(error, "os_error", error)
             if isinstance(error, ClientHttpProxyError):
-                # Its own text has the proxy's URL with the password.
+                # The error's own text contains the proxy's URL with its password.
                 cause = f"{error.status} {error.message}"
             trouble = connection_error(self.server, cause)
             if isinstance(trouble, Unreachable) and isinstance(error, ClientConnectorError | ConnectionTimeoutError):

@@ -12,17 +12,17 @@ from core.remote.client import Client, path_of
 from core.support.errors import NotFound, Refusal
 
 _REMOVALS = ("destroy", "abandon")
-"""A rule about any component stops these."""
+"""The actions that a rule about any of the environment's components can deny."""
 
 _GUARDED_AS = {
     **dict.fromkeys(("restore", "recover"), ("deploy",)),
     **{name: (f"{scaling}-up", f"{scaling}-down") for name, scaling in SCALING_OF.items()},
 }
-"""A stored plan does not say in which direction it changes a count."""
+"""The actions whose guardrails apply to a stored plan, which does not say in which direction it changes a count."""
 
 
 async def refuse_guarded(client: Client, name: str, environment: str, place: str = "") -> None:
-    """Raises `Refusal` where a guardrail denies this action; only a rule about the action costs a request."""
+    """Raise `Refusal` if a guardrail denies this action. The server is asked only if a rule about the action exists."""
     rails, action = read_guardrails(), next((known for known in ACTIONS if known.id == name), None)
     may_deny = rails.problem or any(rule.deny and matches(rule.actions, [name]) for rule in rails.rules)
     # The server refuses an unknown action.
@@ -40,7 +40,7 @@ async def refuse_guarded(client: Client, name: str, environment: str, place: str
 
 
 async def refuse_guarded_plan(client: Client, environment: str, number: int) -> None:
-    """The same for the action of a stored plan."""
+    """Raise `Refusal` if a guardrail denies the action of a stored plan."""
     rails = read_guardrails()
     if rails.problem or any(rule.deny for rule in rails.rules):
         plan = await client.get(path_of(environment, "plans", number), StoredPlan)

@@ -12,21 +12,24 @@ from core.remote.client import Client, path_of
 from core.support.errors import Trouble
 
 _STARTED = " started by "
-"""In the first line of every run."""
+"""The text that identifies the first line of every run."""
 
 
 class TaskReport:
-    """The report is a file on the server, so it can wait while a run is followed."""
+    """Prints a task's report. The report is a file on the server, so reading it can pause while a run is followed."""
 
     def __init__(self, client: Client, environment: str, printer: Printer) -> None:
         self._client, self._environment, self._printer = client, environment, printer
         self._shown_ahead = 0
 
     async def add(self, line: ReportLine) -> None:
-        """Print a line, unless it came with its run; a run's first line returns when that has ended."""
+        """Print a line, unless it was already shown with its run.
+
+        For a run's first line, the call follows the run and returns when it has ended.
+        """
         if not line.about and _STARTED in line.text and isinstance(self._printer, StagePrinter):
             self._shown_ahead = 0
-            # A token for one action may not read runs, and a destroyed environment has none: the lines say it all.
+            # A token for one action may not read runs, and a destroyed environment has none; then the lines suffice.
             with suppress(Trouble):
                 await self._show_run(line, self._printer)
             self._printer.leave()
@@ -46,7 +49,10 @@ class TaskReport:
             self._shown_ahead = len(record.lines)
 
     async def _run_of(self, first: ReportLine) -> DeploymentStatus | None:
-        """A task has several runs if it was interrupted; both times are the server's."""
+        """The run that begins with this line, or None.
+
+        An interrupted task has several runs, so it is found by its start time; both times are by the server's clock.
+        """
         runs = await self._client.get(path_of(self._environment, "runs"), list[DeploymentStatus])
         run = next((run for run in runs if run.started <= first.time), None)
         return run if run is not None and first.text.startswith(run.action + _STARTED) else None

@@ -93,7 +93,7 @@ class Tasks:
                     decode = self._client.decode
                     yield decode(event.content, Task) if event.name == "end" else decode(event.content, ReportLine)
         except Trouble as error:
-            # Never a refusal, which says that nothing was changed.
+            # Never raise a `Refusal` here, which would claim that nothing was changed.
             what = f"the report of task {number} broke off: {error.what}"
             raise Trouble(what, where=error.where, fix=_going_on(environment, number)) from None
 
@@ -145,7 +145,7 @@ def _going_on(environment: str, number: int) -> str:
 
 @contextmanager
 def after_a_change(done: str) -> Iterator[None]:
-    """An error of the block is a failure, whatever its kind: a refusal would say that nothing was changed."""
+    """Turn any `Trouble` in the block into a plain failure, since a refusal would claim that nothing was changed."""
     try:
         yield
     except Trouble as error:
@@ -153,7 +153,7 @@ def after_a_change(done: str) -> Iterator[None]:
 
 
 def outcome_of(task: Task) -> Outcome:
-    """Raises the task's error; a refusal only if the task has changed nothing."""
+    """The outcome of a finished task. Raises the task's error, as a refusal only if the task has changed nothing."""
     if task.failure is not None:
         error = error_of(task.failure)
         if task.state != "refused" and isinstance(error, Refusal | NotFound | DocumentError):

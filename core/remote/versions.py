@@ -1,4 +1,4 @@
-"""Says so when a request fails because the server runs another release."""
+"""Explains the errors that are caused by a server that runs another release."""
 
 from __future__ import annotations
 
@@ -8,11 +8,14 @@ from core.support.errors import Refusal, Trouble
 from core.support.versions import describe_difference, is_older, own_version
 
 _NO_ROUTE = ("there is no route ", "Not Found", "Method Not Allowed")
-"""How a server answers a call that it does not have; the last two are those of 0.3.0."""
+"""The beginnings of a server's errors for a call that it does not have; the last two are those of 0.3.0."""
 
 
 def explained(error: Exception, url: str, version: str) -> Exception:
-    """The error of a server with this version. A missing route must not pass for a name that does not exist."""
+    """The error, reworded if the server's version explains it.
+
+    A missing route must not be mistaken for a name that does not exist.
+    """
     difference = describe_difference(version)
     if isinstance(error, Trouble) and error.what.startswith(_NO_ROUTE):
         return Refusal("the server does not have this call", where=url, fix=difference or error.fix)

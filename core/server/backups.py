@@ -75,7 +75,7 @@ def _files(home: Path) -> Iterator[tuple[str, Path]]:
 
 
 def _settings_files(entries: Iterable[str] = ()) -> dict[str, Path]:
-    """By their names in the archive; `entries` are those of files of the server's own catalogue."""
+    """The settings files by their names in the archive; `entries` names the files of the server's own catalogue."""
     return {
         **{f"{_CATALOGUE}{name}": settings_file().with_name("catalogue") / name for name in entries},
         f"{_SETTINGS}config.toml": settings_file(),
@@ -109,7 +109,10 @@ def own_backups(settings: ServerSettings, home: Path) -> list[Location]:
 
 
 async def verify_own_backup(service: Service, name: str) -> str:
-    """What is wrong with a file, "" if nothing is; in a process of its own, because its key takes 128 MB to derive."""
+    """Verify one of the server's backups; returns the problem, or "".
+
+    This runs in a separate process, because deriving the key takes 128 MB.
+    """
     try:
         await run(
             *module_command("core.server.backups", name),
@@ -158,7 +161,10 @@ def restore_server(file: Location, passphrase: str) -> str:
 
 
 def _is_in_use(home: Path) -> bool:
-    """Any command makes a database, also the one that lists the backups to choose from."""
+    """Whether the home has a server's state, environments or entries in the trash.
+
+    A database alone does not count: any command creates one, even the one that lists the backups to choose from.
+    """
     if not (home / DATABASE).exists():
         return False
     with Store(home) as store:
@@ -184,7 +190,10 @@ def _extract(archive: ZipFile, home: Path) -> None:
 
 
 def _end_tasks() -> None:
-    """The lost server may have done them since. A mistake in the settings is for `server run` to report."""
+    """Mark the restored active tasks as interrupted, since the lost server may have run them after the backup.
+
+    A mistake in the settings is left for `server run` to report.
+    """
     try:
         service = Service()
     except Refusal:

@@ -11,7 +11,10 @@ import msgspec
 from core.server.settings import Webhook
 
 _LONGEST = 1900
-"""Discord takes 2000 characters (its docs, "Execute Webhook"), Google Chat 32,000 bytes (`spaces.messages.create`)."""
+"""The maximum length of a message.
+
+Discord takes 2000 characters (its docs, "Execute Webhook"), Google Chat 32,000 bytes (`spaces.messages.create`).
+"""
 _HOSTS = {
     "slack": ("hooks.slack.com",),
     "discord": ("discord.com", "discordapp.com"),
@@ -21,12 +24,18 @@ _HOSTS = {
 
 
 def _slack(text: str) -> object:
-    """These three characters begin links and mentions (docs.slack.dev, "Formatting message text")."""
+    """The body for Slack, with `&`, `<` and `>` escaped.
+
+    These characters begin links and mentions (docs.slack.dev, "Formatting message text").
+    """
     return {"text": html.escape(text, quote=False), "mrkdwn": False}
 
 
 def _plain(text: str) -> object:
-    """Google Chat refuses further fields (ansible/awx#4665); Mattermost needs no more ("Incoming webhooks")."""
+    """A body with only a text, for Google Chat and Mattermost.
+
+    Google Chat refuses further fields (ansible/awx#4665); Mattermost needs no more ("Incoming webhooks").
+    """
     return {"text": _verbatim(text.replace("@", "@\u200b").replace("<", "<\u200b"))}
 
 
@@ -35,7 +44,10 @@ def _discord(text: str) -> object:
 
 
 def _teams(text: str) -> object:
-    """Workflows take only Adaptive Cards (learn.microsoft.com, "Create and send messages"); a TextBlock is Markdown."""
+    """The body for Microsoft Teams: an Adaptive Card with plain text.
+
+    Workflows take only such cards (learn.microsoft.com, "Create and send messages"), and a TextBlock would be Markdown.
+    """
     body = [{"type": "RichTextBlock", "inlines": [{"type": "TextRun", "text": text}]}]
     card = {"$schema": "http://adaptivecards.io/schemas/adaptive-card.json", "type": "AdaptiveCard", "version": "1.2"}
     attachment = {"contentType": "application/vnd.microsoft.card.adaptive", "contentUrl": None}
@@ -56,7 +68,7 @@ _BODIES: Mapping[str, Callable[[str], object]] = {
 
 
 def format_of(webhook: Webhook) -> str:
-    """The format that the settings name, else that of the URL's service; Discord also takes Slack's."""
+    """The format that the settings name, else that of the URL's service. Discord also accepts Slack's format."""
     url = urlsplit(webhook.url)
     known = (name for name, hosts in _HOSTS.items() if f".{url.hostname}".endswith(tuple(f".{host}" for host in hosts)))
     service = next(known, "json")

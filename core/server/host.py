@@ -1,4 +1,4 @@
-"""What a server needs of its machine: room on the disk, open files, and systemd's patience."""
+"""Manages what a server needs from its machine: disk space, open files, and the readiness signal for systemd."""
 
 from __future__ import annotations
 
@@ -17,10 +17,13 @@ _RESERVE = "reserve"
 _RESERVE_BYTES, _PORTION_BYTES = 4 << 20, 256 << 10
 
 _FULL_BYTES = 16 << 20
-"""With less room than this, the next run or backup would fail."""
+"""The free space below which the disk counts as full, because the next run or backup would fail."""
 
 _OPEN_FILES = 8 * limits.STREAMS
-"""A stream to a cluster has two sockets, and systemd starts a service with a soft limit of 1024."""
+"""The limit of open files that the server wants.
+
+A stream to a cluster has two sockets, and systemd starts a service with a soft limit of 1024.
+"""
 
 
 def require_room(directory: Path) -> None:
@@ -30,7 +33,7 @@ def require_room(directory: Path) -> None:
 
 
 def keep_reserve(directory: Path) -> None:
-    """Set some room aside while there is enough. Raises `Transient` while there is not."""
+    """Set disk space aside in a reserve file. Raises `Transient` while the disk is full."""
     require_room(directory)
     file = directory / _RESERVE
     if not file.exists() or file.stat().st_size < _RESERVE_BYTES:
@@ -39,7 +42,10 @@ def keep_reserve(directory: Path) -> None:
 
 
 def draw_on_reserve(directory: Path) -> None:
-    """On a full disk, free room for a small write that cannot wait; a portion, because other writers take the rest."""
+    """On a full disk, free a part of the reserve for a small write that cannot wait.
+
+    Only a part is freed, because other writers would take the rest.
+    """
     with suppress(FileNotFoundError):
         if _is_full(directory):
             file = directory / _RESERVE
@@ -65,7 +71,10 @@ def raise_open_files() -> str:
 
 
 def announce_readiness() -> None:
-    """End the start of a systemd service with `Type=notify` (sd_notify(3)); tasks do not inherit the address."""
+    """Tell systemd that a service with `Type=notify` has started (sd_notify(3)).
+
+    Tasks do not inherit the socket address.
+    """
     if address := os.environ.pop("NOTIFY_SOCKET", ""):
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
             manager.sendto(b"READY=1", f"\0{address[1:]}" if address.startswith("@") else address)

@@ -1,4 +1,4 @@
-"""Announces that an environment is not well once that has lasted, and again when it is over."""
+"""Announces an incident once an environment has been unhealthy for a while, and again when it has recovered."""
 
 from __future__ import annotations
 
@@ -14,18 +14,18 @@ from core.support.errors import Trouble
 from core.support.periods import age_text
 
 _ANNOUNCED = "incident"
-"""Key in the store: the health and the beginning of the incident that was announced, so that a restart repeats none."""
+"""The store's key for the health and start time of the announced incident, so that a restart does not repeat it."""
 
 
 class Runs:
-    """Knows whether a status was taken while no run was changing its environment."""
+    """Tracks the runs of environments, to tell whether a status was taken while none was changing them."""
 
     def __init__(self, service: Service, clock: Callable[[], float] = time.time) -> None:
         self._service, self._clock = service, clock
         self._last_seen: dict[str, float] = {}
 
     def is_at_rest(self, status: EnvironmentStatus) -> bool:
-        """It blocks."""
+        """Whether the status is of a deployed environment, and was taken after its last run was seen. Blocking."""
         name = status.environment
         if live_holder(self._service.store, name) is not None:
             self._last_seen[name] = self._clock()
@@ -33,15 +33,15 @@ class Runs:
 
 
 class Incidents:
-    """One event for each beginning and each end; one more if an incident turns into an outage."""
+    """Sends one event when an incident begins and one when it ends, and another if it turns into an outage."""
 
     def __init__(self, service: Service, clock: Callable[[], float] = time.time) -> None:
         self._service, self._clock, self._runs = service, clock, Runs(service, clock)
         self._changed: dict[str, float] = {}
-        """Since when each environment's health differs from what was announced."""
+        """For each environment, the time since which its health has differed from the announced one."""
 
     def check(self, statuses: Mapping[str, EnvironmentStatus]) -> None:
-        """Look at the newest statuses once; it blocks."""
+        """Announce the changes of health that have lasted for `alert_after`. Blocking."""
         news = [status for status in statuses.values() if self._runs.is_at_rest(status) and self._is_news(status)]
         now = self._clock()
         self._changed = {status.environment: self._changed.get(status.environment, now) for status in news}
@@ -56,7 +56,7 @@ class Incidents:
         return status.health == "well" or (status.health == "down" and announced["health"] != "down")
 
     def _announce(self, status: EnvironmentStatus, since: float) -> None:
-        """The event is stored first: a kill may repeat it, but never loses it."""
+        """Announce an incident or a recovery. The event is stored first, so a kill may repeat it but never loses it."""
         service, name = self._service, status.environment
         began = service.store.values.get(name, "", _ANNOUNCED, {"since": since})["since"]
         details = {"health": status.health, "cause": status.cause, "since": began}

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from core.api.team.errors import TooMany
 
 LOGIN_BYTES = 256_000
-"""An ID token with some thousand groups."""
+"""The size limit of a login request, enough for an ID token with a few thousand groups."""
 BODY_BYTES = 1_000_000
 CLUSTER_BYTES = 8_000_000
 """Above the 3 MiB that an API server accepts (k8s.io/apiserver, pkg/server/config.go, `MaxRequestBodyBytes`)."""

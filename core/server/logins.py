@@ -48,7 +48,10 @@ def log_in(tokens: Tokens, settings: ServerSettings, claims: Mapping[str, Any], 
 def _log_in_person(
     tokens: Tokens, settings: ServerSettings, oidc: Oidc, claims: Mapping[str, Any], renewing: str
 ) -> tuple[TokenRecord, str]:
-    """A renewal that finds no role ends the session; a later one that finds a role again revives it."""
+    """Create or renew a person's session; returns its record and its secret.
+
+    A renewal that finds no role ends the session; a later one that finds a role again revives it.
+    """
     rights = Rights(issuer=oidc.issuer, groups=names_in(find_claim(claims, oidc.groups_claim)), claims=ids_of(claims))
     has_role = any(roles_of_person(rights, settings))
     if not renewing and not has_role:
@@ -96,7 +99,10 @@ def create_token(service: Service, creator: str, name: str, rights: Rights, seco
 
 
 def revoke_token(service: Service, number: int, name: str) -> None:
-    """The name's approvals end for good, or a new token of that name would bring back what a stolen one has given."""
+    """Revoke a token, and permanently withdraw the approvals of its name.
+
+    Otherwise a new token of that name would revive the approvals that were given with a stolen one.
+    """
     draw_on_reserve(service.state.directory)
     with service.state.transaction():
         service.state.tokens.revoke(number)

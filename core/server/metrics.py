@@ -21,7 +21,10 @@ _Samples = list[tuple[list[str], float]]
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Metrics:
-    """The metrics that one caller may see; `backup` is the time of the server's last one; `statuses` are the newest."""
+    """The metrics that one caller may see.
+
+    `backup` is the time of the server's last backup, and `statuses` are the environments' newest ones.
+    """
 
     service: Service
     caller: Caller
@@ -93,7 +96,10 @@ def _conditions(statuses: list[EnvironmentStatus]) -> Iterator[tuple[list[str], 
 
 
 def _applications(statuses: list[EnvironmentStatus]) -> Iterator[tuple[list[str], float]]:
-    """Workloads of different kinds may share a name; a series must not occur twice."""
+    """The labels and the reachability of each application.
+
+    Workloads of different kinds may share a name, and a series must not occur twice, so the worst value wins.
+    """
     for status in statuses:
         for part in status.components:
             worst_last = sorted(part.applications, key=lambda application: not application.reachable)

@@ -1,4 +1,4 @@
-"""Queues the repair of a machine that stays away, where its cluster's document asks for that, or says why not."""
+"""Queues the repair of a machine that stays down, if its cluster's document asks for that, or reports why it cannot."""
 
 from __future__ import annotations
 
@@ -23,7 +23,11 @@ _Place = tuple[str, str, str]
 
 
 class Repairs:
-    """Earlier repairs are its tasks; after a restart of the server, a machine has to stay away anew."""
+    """Decides when to repair machines.
+
+    Earlier repairs are known from the server's tasks, but a machine's downtime is counted anew after the server
+    restarts.
+    """
 
     def __init__(self, service: Service, clock: Callable[[], float] = time.time) -> None:
         self._service, self._clock, self._runs = service, clock, Runs(service, clock)
@@ -32,7 +36,7 @@ class Repairs:
         self._objections: dict[_Place, str] = {}
 
     def check(self, statuses: Mapping[str, EnvironmentStatus]) -> None:
-        """Look at the newest statuses once; it blocks."""
+        """Consider a repair for each machine that has been down long enough. Blocking."""
         resting = [status for status in statuses.values() if self._runs.is_at_rest(status)]
         away = {place: cluster for status in resting for place, cluster in self._absences(status)}
         now = self._clock()
@@ -57,7 +61,10 @@ class Repairs:
                 yield from (((name, cluster.name, machine), (declared, cluster)) for machine in away)
 
     def _declared(self, environment: str, name: str) -> KubernetesCluster | None:
-        """A document that cannot be read is an incident of its own."""
+        """The deployed declaration of a cluster if it has `repair`, else None.
+
+        An unreadable document also gives None, since it is an incident of its own.
+        """
         try:
             clusters = self._service.backend(SERVER).records.deployed(environment).clusters()
         except Trouble:

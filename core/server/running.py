@@ -31,7 +31,7 @@ _KEEP_ALIVE_SECONDS = 100
 
 
 class _Server(uvicorn.Server):
-    """Says when it is ready, and ends the open streams when it stops, for which uvicorn would wait."""
+    """A uvicorn server that announces its readiness, and ends open streams at shutdown instead of waiting for them."""
 
     parts: Parts
 

@@ -83,13 +83,19 @@ class Service:
         choose_surroundings(self.confinement(environment))
 
     def enter_to_plan(self, environment: str, caller: Caller) -> None:
-        """The same for the plan of a document that the caller has chosen; it is blind unless the caller may deploy."""
+        """Confine the planning of a document that the caller has chosen.
+
+        Unless the caller may deploy, the plan is blind: its templates get no secrets.
+        """
         read, is_allowed = partial(self._secret, environment), partial(self._may_deliver, environment, caller.name)
         blind = BlindConfinement(environment, self.settings_file, read, is_allowed)
         choose_surroundings(self.confinement(environment) if caller.may("deploy", environment) else blind)
 
     def _may_deliver(self, environment: str, planner: str, delivery: Delivery) -> bool:
-        """A secret goes where the deployed document sends it, or where its own sender wants it."""
+        """Whether a blind plan may send a secret to a recipient.
+
+        It may if the deployed document sends it there, or if the planner is the one who uploaded the secret.
+        """
         record = self.store.environments.require(environment)
         if any((sent.name, sent.sender) == (delivery.secret, planner) for sent in self.state.secrets.names(record.id)):
             return True
@@ -112,7 +118,7 @@ class Service:
         return known_origins(self.store, self.state, caller, name)
 
     def reaches(self, caller: Caller, action: str, name: str, origin: str) -> bool:
-        """Whether the caller is allowed an action on what the environment with this name and id has left."""
+        """Whether the caller may perform an action on the records left by the environment with this name and id."""
         return caller.identity.administrator or (caller.may(action, name) and origin in self.origins(caller, name))
 
     def environment(self, caller: Caller, name: str) -> EnvironmentRecord:

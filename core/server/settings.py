@@ -156,7 +156,10 @@ class Holder(Declared):
         return self
 
     def includes(self, groups: Sequence[str], claim: str, person: str) -> bool:
-        """`person` is somebody's value of that claim; the case of an address's ASCII letters does not count."""
+        """Whether this holder covers somebody with these groups, whose value of the claim is `person`.
+
+        In an email address, the case of ASCII letters is ignored.
+        """
         if self.person is None:
             return self.group in groups
         return self.person == person or (

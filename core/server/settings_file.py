@@ -47,14 +47,15 @@ class SettingsFile:
         self._copy: Path | None = None
         self._lock = Lock()
         self._stamps = {path: _stamp(path)}
-        """Also of the files that the settings name, while those cannot be read."""
+        """The stamps of the watched files: the settings file, and the files it names while those are unreadable."""
         self._tree = _read(path, required=False)
         self._settings = _checked(self._tree, path)
 
     def serve(self, home: Path) -> None:
-        """From now on, check the files that the settings name, too, and keep the copy for `applied_settings`.
+        """Start checking the files that the settings name, and keeping the copy for `applied_settings`.
 
-        A missing file does not prevent the start: there are no former settings, and its disk may be mounted later.
+        A missing file does not prevent the start: there are no former settings to keep, and its disk may be mounted
+        later.
         """
         self._copy = home / _APPLIED
         write_private(self._copy, self._tree.text.encode())
@@ -105,7 +106,7 @@ class SettingsFile:
 
 
 def read_server_settings(path: Path) -> ServerSettings:
-    """Raises `Refusal` with the mistakes of the file."""
+    """Read the server's settings from a file. Raises `Refusal` with the mistakes of the file."""
     return _checked(_read(path, required=False), path)
 
 
@@ -121,7 +122,10 @@ def _read(path: Path, *, required: bool) -> Tree:
 
 
 def _checked(tree: Tree, path: Path) -> ServerSettings:
-    """The server's plans and runs read the rest of the file, so that is checked too."""
+    """Validate a settings file, and return its table `server`.
+
+    The rest of the file is checked too, because the server's plans and runs read it.
+    """
     file, problems = validate(_File, tree, str(path))
     problems += _unknown_keys(tree, str(path))
     if file is None or problems:
@@ -143,7 +147,7 @@ def _refusal(problems: list[Problem]) -> Refusal:
 
 
 def _unreadable(file: Path) -> str:
-    """Why a file is of no use, or ""."""
+    """The reason why a file is unreadable or empty, or ""."""
     try:
         return "" if file.read_bytes().strip() else "the file is empty"
     except OSError as error:

@@ -1,4 +1,4 @@
-"""One watch of each environment, for the server itself and all consoles; a slow reader skips to the newest status."""
+"""Watches each environment once, for the server itself and all consoles. A slow reader skips to the newest status."""
 
 from __future__ import annotations
 
@@ -17,7 +17,10 @@ from core.support.errors import Trouble
 
 _RETRY_SECONDS = 4.0
 _PAUSE, _PAUSE_IN_RUNS = 3, 30
-"""Seconds between two looks while no console is open; a crashing pod or a run would cause a stream of them."""
+"""The seconds between two status checks while no console is open.
+
+Without a pause, a crashing pod or a run would cause a constant stream of checks.
+"""
 _OUTDATED_SECONDS = 180
 
 _log = logging.getLogger(__name__)
@@ -61,7 +64,7 @@ class Statuses:
             self._readers.discard(reader)
 
     def latest(self) -> dict[str, EnvironmentStatus]:
-        """The newest status of each environment; one that is too old says nothing any more."""
+        """The newest status of each environment. A status that is too old is marked as unknown."""
         outdated, now = "the server has not been able to look at it for minutes", time.time()
         return {
             name: status if now - status.taken < _OUTDATED_SECONDS else _blind(status, outdated)
@@ -112,7 +115,7 @@ class Statuses:
             await asyncio.sleep(_RETRY_SECONDS)
 
     async def _pause(self, status: EnvironmentStatus) -> None:
-        """It ends early when a console opens, or the run ends."""
+        """Wait before the next status check. The pause ends early when a console opens or the run ends."""
         name, environments = status.environment, self._service.store.environments
         for _ in range(_PAUSE_IN_RUNS if status.status in LIVE_RUN else _PAUSE):
             record = await self._service.call(environments.get, name)

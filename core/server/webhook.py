@@ -21,7 +21,7 @@ from core.support.proxies import with_netrc, with_proxy
 _TIMEOUT, _MAX_PAUSE = 10, 300
 
 _BUSY = (408, 429)
-"""Like a 5xx, these say nothing about the event."""
+"""The HTTP statuses of a busy receiver. Like a 5xx, they say nothing about the event itself."""
 
 _log = logging.getLogger(__name__)
 
@@ -32,7 +32,7 @@ class _Refused(Refusal):
 
 @dataclass(frozen=True, slots=True)
 class _Pause:
-    """After a failure; each is twice as long as the one before."""
+    """A back-off after a failure; each is twice as long as the one before."""
 
     seconds: float = 0.0
     end: float = 0.0
@@ -43,7 +43,10 @@ class _Pause:
 
 
 class Deliveries:
-    """All events wait for a receiver that is away; one that it refuses waits alone."""
+    """Delivers events to the webhook.
+
+    While the receiver is unreachable all events wait; an event that it refuses does not hold up the others.
+    """
 
     def __init__(self, service: Service, clock: Callable[[], float] = time.monotonic) -> None:
         self._service, self._clock = service, clock
@@ -89,7 +92,10 @@ def _require_success(status: int) -> None:
 
 
 async def _post(webhook: Webhook, number: int, body: bytes) -> int:
-    """The status of the answer. After a redirect, aiohttp would send a GET without the event."""
+    """Post an event, and return the HTTP status.
+
+    Redirects are not followed: aiohttp would send a GET without the event.
+    """
     headers = {"Content-Type": "application/json", "User-Agent": USER_AGENT, "Gondolier-Event": str(number)}
     if webhook.secret_file:
         digest = hmac.new(read_own_secret(webhook.secret_file).encode(), body, hashlib.sha256).hexdigest()

@@ -30,14 +30,16 @@ _CHECK_ISSUER = "an administrator can check `server.oidc.issuer`"
 
 @dataclass(frozen=True, slots=True)
 class Tokens:
-    """`proof` is what the server gets of them."""
+    """The tokens that a provider has issued; `proof` is the part that is sent to the server."""
 
     proof: dict[str, str] = field(repr=False)
     refresh_token: str = field(repr=False)
 
 
 class Provider:
-    """The provider that a server names in its `IdentityProvider`; an older server's lacks the later fields.
+    """A client for the provider that a server names in its `IdentityProvider`.
+
+    The options from an older server lack the newer fields.
 
     Raises (every method):
         Refusal: the flow has failed. Unreachable: the provider does not answer, or is busy.
@@ -51,7 +53,7 @@ class Provider:
         self._metadata = self._discover()
 
     def with_browser(self, tell: Tell) -> Tokens:
-        """The code flow."""
+        """Log in with the authorization code flow, using a browser on this computer."""
         verifier, endpoint = secrets.token_urlsafe(48), self._endpoint("authorization_endpoint")
         with Receiver(self._options.get("redirect_uri", ANY_PORT)) as receiver:
             query = {**self._client, **self._scope, **_challenge(verifier), "redirect_uri": receiver.url}
@@ -71,16 +73,20 @@ class Provider:
         verifier = secrets.token_urlsafe(48)
         device = self._post(_DEVICE, {**self._scope, **_challenge(verifier)})
         code = self._required("device_code", device)
-        # Google's name is that of a draft of the RFC (int128/kubelogin#846).
+        # Google calls the field `verification_url`, as a draft of the RFC did (int128/kubelogin#846).
         page = device.fields.get("verification_url") or self._required("verification_uri", device)
         tell(f"Open {page} on any computer, and enter the code {self._required('user_code', device)}")
         return self._tokens(self._poll(code, verifier, float(device.fields.get("interval", 5))))
 
     def refreshed(self, refresh_token: str) -> Tokens:
-        """Okta renews the ID token only if the scopes are named (its guide "Refresh access tokens")."""
+        """Get new tokens for a refresh token.
+
+        The request names the scopes, without which Okta does not renew the ID token (its guide "Refresh access
+        tokens").
+        """
         answer = self._grant("refresh_token", refresh_token=refresh_token, **self._scope)
         if answer.fields.get("error") == "invalid_scope":
-            # The login was granted fewer than the settings name now.
+            # The login was granted fewer scopes than the settings name now.
             answer = self._grant("refresh_token", refresh_token=refresh_token)
         return self._tokens(answer, refresh_token)
 
@@ -93,7 +99,10 @@ class Provider:
             interval += 5 * (answer.fields["error"] == "slow_down")
 
     def _discover(self) -> dict[str, str]:
-        """Its tokens will have the issuer that it names here (OpenID Connect Discovery 1.0, section 4.3)."""
+        """Fetch the provider's metadata, and check that its issuer is the expected one.
+
+        Its tokens will carry the issuer that it names here (OpenID Connect Discovery 1.0, section 4.3).
+        """
         url = f"{self._issuer.url.rstrip('/')}{DISCOVERY}"
         answer = self._fetch("GET", url, {}, None)
         if answer.status != 200 or "issuer" not in answer.fields:

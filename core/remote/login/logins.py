@@ -128,7 +128,7 @@ def _certificate_of(url: str) -> bytes:
 
 
 def _connection(url: str, tls: ssl.SSLContext) -> HTTPSConnection:
-    """Through the proxy that the requests will take."""
+    """A connection to the URL's server, through the same proxy that later requests will use."""
     server, proxy = urlsplit(url), urlsplit(proxy_for(url) or url)
     connection = HTTPSConnection(proxy.netloc.rpartition("@")[2], timeout=TIMEOUT, context=tls)
     if proxy != server:

@@ -1,4 +1,4 @@
-"""The port of the loopback interface to which the browser brings a provider's answer (RFC 8252, section 7.3)."""
+"""Receives the provider's answer, which the browser brings to a loopback port (RFC 8252, section 7.3)."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ class Receiver(HTTPServer):
     timeout = 0.5
 
     def __init__(self, redirect_uri: str) -> None:
-        """Without a port in the address, it takes any. Raises `Refusal` if it cannot listen."""
+        """Listen on the address's port, or on any free port if it has none. Raises `Refusal` if that fails."""
         address = urlsplit(redirect_uri)
         try:
             super().__init__(("127.0.0.1", address.port or 0), _Page)
@@ -30,7 +30,10 @@ class Receiver(HTTPServer):
         self.answer: dict[str, str] = {}
 
     def wait(self) -> dict[str, str]:
-        """A provider that does not know the address shows an error, and sends nobody here. Raises `Refusal` then."""
+        """Wait for the browser to bring the provider's answer.
+
+        Raises `Refusal` after a timeout, as when a provider does not know the redirect address and only shows an error.
+        """
         deadline = time.monotonic() + BROWSER_SECONDS
         while not self.answer:
             if time.monotonic() > deadline:

@@ -19,7 +19,9 @@ def is_due(login: ServerLogin) -> bool:
 
 
 def renewed(home: Path, login: ServerLogin) -> ServerLogin:
-    """The login, renewed if half of its time is over. While it is still valid, a failure only postpones that.
+    """The login, renewed if half of its lifetime is over.
+
+    While the login is still valid, a failure only postpones the renewal.
 
     Raises:
         Refusal: it has ended, and the provider or the server does not renew it; or the person no longer has a role.
@@ -47,7 +49,7 @@ def _renew(home: Path, login: ServerLogin) -> ServerLogin:
         issued = call(login.server, "POST", "/login", body={**tokens.proof, "renews": login.token})
         login = login_of(login.server, issued, tokens.refresh_token)
     except NotAllowed:
-        # The server has ended the session; each further command asks again, and so tells why.
+        # The server has ended the session. Each later command tries to renew it again, and so reports the reason.
         write_login(home, replace(login, renew=0, expires=time.time()))
         raise
     except Trouble as trouble:

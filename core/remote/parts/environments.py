@@ -114,5 +114,5 @@ class ServerEnvironments:
             queue.put_nowait(status)
 
     def _marked(self, status: EnvironmentStatus) -> EnvironmentStatus:
-        """A server of an earlier release states no health."""
+        """The status with the server's URL, and with a derived health if the server is too old to state one."""
         return with_health(replace(status, server=self._client.server.url))

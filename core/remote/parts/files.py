@@ -35,7 +35,7 @@ class ServerBackups:
         return await self._client.get(path_of(environment, "last-backup"), LastBackup)
 
     async def directories(self, environment: str) -> Sequence[Location]:
-        """None: the server's journal names the server's directories."""
+        """No directories, because the server's journal names only directories on the server."""
         await self._client.get(path_of(environment), dict)
         return ()
 

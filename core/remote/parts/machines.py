@@ -107,7 +107,7 @@ class ServerApplications:
     async def shell(self, environment: str, place: str) -> AsyncIterator[Terminal]:
         component, _, application = place.partition("/")
         path = path_of(environment, "components", component, "applications", application, "shell")
-        # A refused WebSocket does not tell its reason.
+        # Ask with a plain request first, because a refused WebSocket does not give the reason.
         await self._client.message("GET", path)
         from core.remote.terminal import SocketTerminal
 

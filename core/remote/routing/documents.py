@@ -33,7 +33,7 @@ class AllDocuments:
         self.discard = router.call(local.discard, remote.discard)
         self.rename = router.call(local.rename, remote.rename)
         self.clone = router.call(local.clone, remote.clone)
-        # Always local: a file of this computer, and a text that needs no environment.
+        # Always local: `read` reads a file on this computer, and `sample` needs no environment.
         self.read = local.read
         self.sample = local.sample
 

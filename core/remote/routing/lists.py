@@ -24,7 +24,7 @@ from core.support.errors import Trouble
 T = TypeVar("T")
 
 _WAIT_SECONDS = 3.0
-"""How long a console waits for the server, once; from then on it does not wait until the server has answered again."""
+"""The seconds that a console waits for the server. After one timeout, it stops waiting until the server answers."""
 
 _JOURNAL_SECONDS = 5
 """How often a timeline reads the server's journal."""
@@ -34,10 +34,10 @@ _ON_SERVER = 0
 
 
 class LastAnswer(Generic[T]):
-    """An answer of the server, for which callers at the same time share one request.
+    """Caches an answer of the server; concurrent callers share one request.
 
-    A console has a `stand_in`: it shows that, and later the last answer, while the server is slow or away, and
-    `trouble` then says why. A command has none, because it would take that for the truth.
+    A console passes a `stand_in`. While the server is slow or unreachable, it gets that or, later, the last answer, and
+    `trouble` says why. A command passes none, because it would take stale data for the truth.
     """
 
     def __init__(self, ask: Callable[[], Awaitable[T]], stand_in: T | None) -> None:
@@ -46,7 +46,7 @@ class LastAnswer(Generic[T]):
         self.trouble = ""
 
     async def fresh(self) -> T:
-        """Waits for the server, and raises why it does not answer."""
+        """Wait for a current answer from the server. Raises the error if there is none."""
         if isinstance(answer := await asyncio.shield(self._request()), Trouble):
             raise answer
         return answer
@@ -166,7 +166,10 @@ class AllGuards:
         return frozenset(overview.read_only) - {*await self._places.names()}
 
     async def _overview_for(self, places: Iterable[str]) -> Overview:
-        """An action never relies on a stand-in, and one in the home does not wait for the server."""
+        """A fresh overview from the server if one of the places is there, else an empty one.
+
+        An action never relies on stale data, and an action in the home does not wait for the server.
+        """
         is_remote = any([not await self._places.is_local(place) for place in places])
         return await self._overview.fresh() if is_remote else Overview()
 
@@ -177,7 +180,10 @@ class AllGuards:
         return await self._joined(await self._overview.read())
 
     async def guardrails_in(self, places: Iterable[str]) -> Guardrails:
-        """While the server cannot read its guardrails, any of them could be missing."""
+        """The guardrails that apply to these places, with a `problem` if the server cannot read its own.
+
+        In that case any of them could be missing.
+        """
         overview = await self._overview_for(places)
         rails = await self._joined(overview)
         return replace(rails, problem=rails.problem or overview.guardrails.problem)

@@ -46,7 +46,7 @@ class AllTransfer:
         self._local, self._remote = local, remote
 
     async def backups(self, paths: Sequence[Location], passphrase: Passphrase | None = None) -> Sequence[BackupFile]:
-        """The server verifies its backups with its own passphrase."""
+        """The backups at local and server paths, newest first. The server verifies its own with its own passphrase."""
         remote = [path for path in paths if str(path).startswith(SNAPSHOT_PREFIX)]
         listed = [*await self._local.backups([path for path in paths if path not in remote], passphrase)]
         for path in remote:
@@ -55,7 +55,7 @@ class AllTransfer:
 
 
 class _RestoreRouter(Router):
-    """A restore point is used where its file is."""
+    """Routes a restore point to the side that has its file."""
 
     async def is_local(self, subject: object) -> bool:
         if isinstance(subject, RestorePoint):

@@ -1,4 +1,4 @@
-"""Where an environment is, and the methods that send a call there."""
+"""Finds out whether an environment is in the home or on the server, and routes calls there."""
 
 from __future__ import annotations
 

@@ -30,7 +30,7 @@ class Caller:
 
     @property
     def person(self) -> str:
-        """Who has started the job, if it is one that says so; else the caller's own name."""
+        """The person who started the CI job, if the caller is a job that names one; else the caller's own name."""
         return self.identity.person or self.name
 
     def may(self, action: str, environment: str, target: str = "") -> bool:

@@ -1,4 +1,4 @@
-"""What the claims of an ID token say about a person. Pure."""
+"""Interprets the claims of a person's ID token. Pure functions."""
 
 from __future__ import annotations
 
@@ -24,7 +24,10 @@ def lacks_groups(oidc: Oidc, claims: Claims) -> bool:
 
 
 def find_claim(claims: Claims, name: str) -> object:
-    """None if it is missing. A dot leads into a mapping, unless it is part of a name, as in Auth0's URLs."""
+    """The value of a claim, or None if it is missing.
+
+    A dot in the name descends into a mapping, unless it is part of a key, as in Auth0's URLs.
+    """
     if name in claims:
         return claims[name]
     inner = (
@@ -36,25 +39,28 @@ def find_claim(claims: Claims, name: str) -> object:
 
 
 def names_in(claim: object) -> tuple[str, ...]:
-    """A claim that is one text, a list of them, or a mapping from them to anything but false or null."""
+    """The names in a claim: one text, a list of texts, or a mapping's keys whose values are not false or null."""
     if isinstance(claim, dict):
         return tuple(name for name, details in claim.items() if details is not False and details is not None)
     return tuple(text for text in (claim if isinstance(claim, list) else [claim]) if isinstance(text, str))
 
 
 def ids_of(claims: Claims) -> dict[str, str]:
-    """The claims by which a role can name one person; anybody can enter an address that is not verified."""
+    """The claims by which a role can identify one person.
+
+    The email address counts only if it is verified, since anybody can enter any address.
+    """
     names = ("sub", "oid", *(["email"] if claims.get("email_verified") in (True, "true") else []))
     return {name: str(claims[name]) for name in names if claims.get(name)}
 
 
 def has_overage(claims: Claims) -> bool:
-    """Whether Entra ID has left out the groups for their number (its "ID token claims reference")."""
+    """Whether Entra ID has left out the groups because there are too many (its "ID token claims reference")."""
     return "groups" in names_in(claims.get("_claim_names")) or claims.get("hasgroups") in (True, "true")
 
 
 def without_role(oidc: Oidc, claims: Claims, *, renewed: bool) -> NotAllowed:
-    """Why a person has no role, with what an administrator needs to give one."""
+    """The error for a person without a role, with the details that an administrator needs to grant one."""
     what, remedy = _lack(oidc, claims, "the renewed ID token" if renewed else "your ID token")
     if person := ids_of(claims).get(oidc.id_claim):
         return NotAllowed(what, fix=f'an administrator can {remedy}, or give a role to `person = "{person}"`')

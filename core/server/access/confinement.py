@@ -95,7 +95,7 @@ class Confinement(Surroundings):
 
 
 class BlindConfinement(Confinement):
-    """The surroundings of a plan for somebody who may not deploy; `is_allowed` says where it may send a secret."""
+    """The confinement of a plan for somebody who may not deploy; `is_allowed` says where it may send a secret."""
 
     is_blind = True
 

@@ -1,4 +1,4 @@
-"""What a caller who may not deploy gets of stored documents; all of it blocks."""
+"""Hides the secrets in stored documents from callers who may not deploy. All functions are blocking."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _UNREADABLE = f"# {WITHHELD} This version cannot find the secrets in this docume
 
 
 def shown_document(reader: Caller, environment: str, text: str | None) -> str | None:
-    """The text as it is, unless it has secrets that the reader may not read."""
+    """A document's text, with its secrets hidden unless the reader may deploy."""
     return text if not text or reader.may("deploy", environment) else _hidden(text, environment)
 
 
@@ -34,7 +34,10 @@ def shown_drafts(reader: Caller, environment: str, drafts: list[SavedDraft]) -> 
 
 
 def shown_state(reader: Caller, state: DocumentState) -> DocumentState:
-    """The reader's own draft is no exception: a restore from the trash makes a draft of a deployed document."""
+    """The state with the secrets in all its documents hidden, unless the reader may deploy.
+
+    That includes the reader's own draft, because a restore from the trash turns a deployed document into a draft.
+    """
     name = state.environment
     deployed, draft, base = (
         shown_document(reader, name, text) for text in (state.deployed, state.draft, state.base_text)
@@ -44,7 +47,10 @@ def shown_state(reader: Caller, state: DocumentState) -> DocumentState:
 
 
 def refuse_clone_with_secrets(text: str, environment: str) -> None:
-    """A clone would take them to a cluster in which the caller can read everything."""
+    """Raise `NotAllowed` if the document or its stored files may contain secrets.
+
+    A clone would take them to a cluster in which the caller can read everything.
+    """
     if parse_stored(text, environment).attachments or _hidden(text, environment) != text:
         what = "its document or its stored files may contain secrets that you may not read"
         fix = "apply your own copy of the document and its files, or ask somebody who may deploy it"

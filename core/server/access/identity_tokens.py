@@ -29,7 +29,7 @@ _KEY_SECONDS, _RETRY_SECONDS = 3600, 5
 _LEEWAY = 60
 
 _SPELLINGS = {"accounts.google.com": "https://accounts.google.com"}
-"""Google's tokens may have either (google-auth-library-nodejs, `TokenPayload.iss`)."""
+"""Other spellings of issuers. Google's tokens may have either (google-auth-library-nodejs, `TokenPayload.iss`)."""
 
 _EXTRA_TEXTS = {
     r"(?i)(authorization: *)?bearer\s": "has `Bearer` before it",
@@ -37,7 +37,7 @@ _EXTRA_TEXTS = {
     r"[{\[]": "is inside JSON",
     r"(export +)?\w+=": "has a name and `=` before it",
 }
-"""What is often copied with a token, by the beginning of the text."""
+"""Patterns for text that is often copied along with a token, matched at the start, each with its description."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,7 +48,7 @@ class _Published:
 
 
 class Issuers:
-    """What issuers have published."""
+    """Verifies ID tokens, and caches the metadata and keys that their issuers publish."""
 
     def __init__(self) -> None:
         self._published: dict[tuple[str, str | None], _Published] = {}
@@ -71,7 +71,7 @@ class Issuers:
         return claims | {"iss": issuer}
 
     async def provider(self, issuer: str, authority: str | None) -> Provider:
-        """Raises `Unreachable` if it does not answer."""
+        """The provider of an issuer, with its metadata. Raises `Unreachable` if it does not answer."""
         return (await self._of(issuer, authority, _KEY_SECONDS)).provider
 
     async def _of(self, issuer: str, authority: str | None, max_age: float) -> _Published:
@@ -83,14 +83,17 @@ class Issuers:
 
 
 def refuse_extra_text(token: str) -> None:
-    """Raises `LoginRequired` if a token of either kind was copied with what stood around it."""
+    """Raise `LoginRequired` if a token of either kind was copied together with surrounding text."""
     for pattern, description in _EXTRA_TEXTS.items():
         if re.match(pattern, token):
             raise LoginRequired(f"the token {description}; leave only the token in its file or variable")
 
 
 def _trusted_issuer(token: str, trusted: Iterable[str]) -> str:
-    """Strangers can ask this, so it names no trusted issuer that they have not named themselves."""
+    """The issuer of an ID token; raises `LoginRequired` unless it is trusted.
+
+    Strangers can see the error, so it names no trusted issuer that they have not named themselves.
+    """
     refuse_extra_text(token)
     try:
         issuer = str(json.loads(jws.extract_compact(token.encode(), registry=_registry()).payload)["iss"])

@@ -1,4 +1,7 @@
-"""Roles go by an environment's name, but its tasks, journal and trash by its id: a name can pass to another team."""
+"""Finds the environment ids to which a caller's role applies.
+
+Roles refer to an environment by name, but its tasks, journal and trash by id, because a name can pass to another team.
+"""
 
 from __future__ import annotations
 
@@ -8,10 +11,10 @@ from core.store.store import Store
 
 
 def known_origins(store: Store, state: State, caller: Caller, name: str) -> set[str]:
-    """The ids of the environments of this name to which the caller's role applies; it blocks.
+    """The ids of the environments of this name to which the caller's role applies. Blocking.
 
-    These are the present one, and the former ones in whose journal the caller is. Until the name is used again it also
-    stands for the last one, except for a token that an administrator has created since.
+    These are the current environment, and the former ones in whose journal the caller appears. Until the name is used
+    again, the last one counts too, except for a token that an administrator has created since.
     """
     known = store.operations.origins_of(caller.name, name)
     if (present := store.environments.get(name)) is not None:

@@ -12,17 +12,20 @@ from core.server.settings import Job, ServerSettings
 from core.server.state.tokens import TokenRecord
 
 PERSON_CLAIMS = ("actor", "user_login")
-"""Who has started a job, in the ID tokens of GitHub Actions and of GitLab CI (the OpenID Connect pages of both)."""
+"""The claims that name who started a job, in GitHub Actions and GitLab CI (see the OpenID Connect pages of both)."""
 
 ABSENCE_SECONDS = 86400
-"""How long somebody whose session has ended keeps their rights: a leaver is noticed only by not renewing it."""
+"""How long somebody keeps their rights after their session has ended.
+
+The only sign that a person has left is that they do not renew the session.
+"""
 
 
 def fit_name(claimed: str, subject: str) -> str:
-    """A person's name for journals and clusters, in any script; the subject if nothing is left of it.
+    """Sanitize a person's name, in any script, for journals and clusters; the subject is used if nothing is left.
 
-    It is sent in an HTTP header, and a colon marks the names of tokens and jobs. Beside Latin letters, those of other
-    scripts go, because a Cyrillic one can make a name look like somebody else's.
+    The name is sent in an HTTP header, and a colon marks the names of tokens and jobs. A name with Latin letters loses
+    those of other scripts, because a Cyrillic letter can make it look like somebody else's.
     """
     text = unicodedata.normalize("NFKC", claimed)
     has_latin = any(map(_is_latin, text))
@@ -41,7 +44,10 @@ def _is_fit(sign: str, has_latin: bool) -> bool:
 
 
 def person_behind(jobs: Iterable[Job], claims: Mapping[str, str]) -> str:
-    """Who has started a job; "" if its ID token does not say. Raises `LoginRequired` if the settings rely on that."""
+    """The person who started a CI job, or "" if its ID token does not say.
+
+    Raises `LoginRequired` if the token lacks a `person_claim` that the settings name.
+    """
     named = [job.person_claim for job in jobs if job.person_claim]
     if missing := [name for name in named if not claims.get(name)]:
         fix = "compare its claims with `person_claim` in the server's settings"

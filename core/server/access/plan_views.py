@@ -1,4 +1,4 @@
-"""What is shown of a plan, and of the diffs of a live run, to a reader who may not deploy."""
+"""Hides the output of chart templates, in plans and in live runs' diffs, from readers who may not deploy."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _NOTE = "what a chart has made of real secrets is shown to those who may deploy"
 
 
 def shown_plan(reader: Caller, plan: StoredPlan) -> StoredPlan:
-    """The plan without what templates have written, unless they had no secrets or the reader may read those."""
+    """The plan without the output of templates, unless they were rendered without secrets or the reader may deploy."""
     if plan.blind or reader.may("deploy", plan.environment):
         return plan
     steps = tuple(_without_output(step) if is_rendered(step) else step for step in plan.steps)
@@ -33,7 +33,10 @@ def shown_losses(reader: Caller, environment: str, losses: Sequence[Loss]) -> Se
 
 
 def shown_event(reader: Caller, environment: str, event: Event) -> Event:
-    """A run renders with real secrets, whoever has planned it."""
+    """A run's event with the secrets in its diff withheld, unless the reader may deploy.
+
+    A run renders with the real secrets, no matter who planned it.
+    """
     if not isinstance(event, ApplyStarted) or reader.may("deploy", environment):
         return event
     return msgspec.structs.replace(event, diff=_NOTE if _is_release(event.step) else redact(event.diff))
@@ -44,7 +47,10 @@ def _is_release(step: str) -> bool:
 
 
 def is_rendered(step: PlanStep) -> bool:
-    """Whether templates decide what the step does; they get secrets, and can write them anywhere and in any form."""
+    """Whether templates decide what the step does.
+
+    They receive secrets, and can write them anywhere and in any form.
+    """
     return step.phase in TEMPLATED
 
 
@@ -54,7 +60,10 @@ def _without_output(step: PlanStep) -> PlanStep:
 
 
 def _subjects(changes: Sequence[PlanChange]) -> Iterator[PlanChange]:
-    """The names of objects that exist are no secret; a template has only just made up the others."""
+    """The changes reduced to the names of existing objects and the numbers of new objects and hooks.
+
+    Existing names are no secret, whereas a template has just generated the new ones.
+    """
     for change in changes:
         if change.action in ("update", "delete"):
             yield PlanChange(change.action, change.subject, change.secret or bool(change.diff), ())
@@ -64,7 +73,10 @@ def _subjects(changes: Sequence[PlanChange]) -> Iterator[PlanChange]:
 
 
 def _without_reasons(losses: Iterable[Loss]) -> tuple[Loss, ...]:
-    """An unknown loss has the id of its step as its name, and that step's error in its text."""
+    """The losses, without the text of a release's unknown loss.
+
+    Such a loss has its step's id as its name, and that step's error in its text.
+    """
     return tuple(
         replace(loss, text=f"what this release would lose is unknown; {_WITHHELD}")
         if loss.kind == "unknown" and _is_release(loss.name)

@@ -27,12 +27,12 @@ _RELAYED = (
     *("id_token", "refresh_token", "error", "error_description"),
     *("device_code", "user_code", "verification_uri", "verification_url", "interval"),
 )
-"""What a login needs of an answer."""
+"""The fields of a provider's answer that are relayed, because a login needs them."""
 
 
 @dataclass(frozen=True, slots=True)
 class Provider:
-    """An issuer with its CA file, and what it says about itself.
+    """An OpenID Connect provider: its issuer, its CA file and its published metadata.
 
     Raises (every method):
         Unreachable: it does not answer, or not as a provider.
@@ -68,9 +68,12 @@ class Provider:
         return ProviderAnswer(status, {name: str(answer[name]) for name in names if answer.get(name) is not None})
 
     async def groups(self, oidc: Oidc, claims: Claims, access_token: str) -> object:
-        """The claim that an ID token lacks. Raises `Refusal` if the provider does not tell it for this person."""
+        """Fetch the groups that an ID token lacks.
+
+        Raises `Refusal` if the provider does not give them for this person.
+        """
         person = await self._as_person(access_token, "GET", self._endpoint("userinfo_endpoint"))
-        # The access token comes from the caller (OpenID Connect Core 1.0, section 5.3.2).
+        # The access token comes from the caller, so check whose it is (OpenID Connect Core 1.0, section 5.3.2).
         if str(person.get("sub")) != str(claims["sub"]):
             raise LoginRequired("the access token is not that of the ID token's person")
         if has_overage(claims) and (graph := self.metadata.get("msgraph_host")):
@@ -102,7 +105,7 @@ class Provider:
         return url
 
     async def _ask(self, method: str, url: str, **options: Any) -> tuple[int, dict[str, Any]]:
-        """The status, and the object in the answer, if it has one."""
+        """Send a request; returns the HTTP status and the JSON object in the response, if it has one."""
         try:
             authority = self.authority and expand_path(self.authority)
             tls = await asyncio.to_thread(ssl.create_default_context, cafile=authority)

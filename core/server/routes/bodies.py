@@ -14,7 +14,7 @@ from core.server.tasks.documents import Upload
 
 
 def _decoded(text: Any) -> bytes:
-    """The program `base64` wraps its lines."""
+    """Decode base64, ignoring the line breaks that the program `base64` inserts."""
     try:
         return base64.b64decode(text.replace("\r", "").replace("\n", ""), validate=True)
     except (AttributeError, ValueError):

@@ -144,7 +144,7 @@ async def find_journal_entries(
 
 
 def _journals(service: Service, caller: Caller, environment: str) -> dict[str, set[str]]:
-    """By each name that the caller may view, the ids whose entries it may read."""
+    """For each environment name that the caller may view, the ids of the environments whose journal it may read."""
     places = [environment] if environment else service.store.operations.environments()
     return {place: service.origins(caller, place) for place in places if caller.may("view", place)}
 

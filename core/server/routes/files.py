@@ -229,5 +229,5 @@ def _uploaded(request: NamedRequest, upload: str) -> str:
 
 
 def sealed(request: NamedRequest, passphrase: str) -> bytes:
-    """A passphrase as an order has it."""
+    """A passphrase sealed for storage with a task, or no bytes if it is empty."""
     return request.service.state.secrets.seal(passphrase.encode(), PASSPHRASE) if passphrase else b""

@@ -55,7 +55,10 @@ class ProviderForm(Body):
 
     @model_validator(mode="after")
     def _of_a_login(self) -> Self:
-        """The secret must not redeem a code that was stolen from another use of the client."""
+        """Require the fields of a login with each code.
+
+        The client's secret must not redeem a code that was stolen from another use of the client.
+        """
         if self.grant_type == "authorization_code" and not (self.code_verifier and self.redirect_uri):
             raise invalid_value("a `code` only with its `code_verifier` and `redirect_uri`")
         return self
@@ -157,7 +160,10 @@ def _revoke(service: Service, caller: Caller, name: str) -> str:
 
 
 def _named_by(service: Service, records: list[TokenRecord], text: str) -> list[TokenRecord]:
-    """Raises `Refusal` for a number that is an id and a name, also of a person who is not logged in now."""
+    """The tokens that a text names, by id or by name.
+
+    Raises `Refusal` for a number that is both an id and a name, even the name of a person who is not logged in now.
+    """
     number, name = text.removeprefix("id:"), text.removeprefix("name:")
     by_id = [record for record in records if number == str(record.id)]
     by_name = [record for record in records if record.name in (name, f"api:{name}")]
@@ -169,7 +175,7 @@ def _named_by(service: Service, records: list[TokenRecord], text: str) -> list[T
 
 
 def _drafts_left(service: Service, names: set[str]) -> list[str]:
-    """Those of names that have no token any more."""
+    """A hint for each draft whose author is one of these names and no longer has a token."""
     gone = names - {record.name for record in service.state.tokens.list()}
     return [
         f"a draft stays until `gondolier drafts {record.name} {draft.author} --drop`"

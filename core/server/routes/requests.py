@@ -102,7 +102,7 @@ Member = Annotated[EnvironmentRequest, _existing("")]
 
 Author = Annotated[NamedRequest, _named("plan")]
 MaybeNewEnvironment = Annotated[NamedRequest, _named("")]
-"""Anybody with a token, about an environment that may not exist yet, or any more."""
+"""A request by anybody with a token, about an environment that may not exist yet or may no longer exist."""
 
 
 @dataclass(frozen=True, slots=True)

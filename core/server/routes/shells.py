@@ -88,7 +88,10 @@ async def open_shell(
 
 @router.websocket(_CONTAINER_PATH)
 async def open_container_shell(request: Member, socket: WebSocket, component: Name, application: Name) -> None:
-    """An empty message says that the shell has started; else the socket is closed with the reason."""
+    """Open a shell in a container of a Docker host.
+
+    An empty message says that the shell has started; otherwise the socket is closed with the reason.
+    """
     try:
         async with request.parts.streams.guard(request.caller, request.name):
             await _require_shells(request)
@@ -102,7 +105,7 @@ async def open_container_shell(request: Member, socket: WebSocket, component: Na
 
 
 class _Shell:
-    """Implements `Terminal` for a process on a machine, as calls for the loop of its connection."""
+    """Implements `Terminal` for a process on a machine. Its methods must run on the event loop of its connection."""
 
     def __init__(self, process: SSHClientProcess[bytes]) -> None:
         self._process = process

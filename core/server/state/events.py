@@ -25,7 +25,7 @@ class Events:
             connection.execute("INSERT INTO events VALUES (NULL, ?, ?)", (now, body.decode()))
 
     def waiting(self) -> list[tuple[int, str]]:
-        """The ids and bodies, oldest first; an event is given up after a day."""
+        """The ids and bodies of the undelivered events, oldest first. An event is given up after a day."""
         query = "SELECT id, body FROM events WHERE created >= ? ORDER BY id"
         return [(row["id"], row["body"]) for row in self._database.rows(query, (time.time() - KEPT_SECONDS,))]
 

@@ -64,7 +64,7 @@ class Plans:
             connection.execute("UPDATE plans SET approved_by = ? WHERE id = ?", (name, number))
 
     def withdraw_approvals(self, name: str) -> None:
-        """Those that a name has given, and no task has used."""
+        """Withdraw the approvals that this name has given and that no task has used yet."""
         with self._database.transaction() as connection:
             connection.execute("UPDATE plans SET approved_by = '' WHERE approved_by = ? AND task IS NULL", (name,))
 

@@ -67,7 +67,7 @@ class Tasks:
         return next(iter(self._select("owner = ? AND key = ?", owner, key)), None)
 
     def list(self, environment: EnvironmentRecord, most: int = 200) -> builtins.list[TaskRecord]:
-        """The newest tasks of an environment, newest first; not those of a former one of its name."""
+        """The newest tasks of an environment, newest first, without those of an earlier one of the same name."""
         condition = "environment = ? AND json_extract(record, '$.origin') = ? ORDER BY id DESC LIMIT ?"
         return self._select(condition, environment.name, environment.id, most)
 

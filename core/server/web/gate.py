@@ -75,7 +75,7 @@ def _naming_version(send: Send) -> Send:
 
 
 def _require_known_client(headers: Headers) -> None:
-    """Other programs name no version."""
+    """Raise `Refusal` for a Gondolier client that is too old. Other programs send no version, and are accepted."""
     if is_older(headers.get(HEADER, OLDEST_CLIENT), OLDEST_CLIENT):
         what = f"the server has Gondolier {own_version()}, and needs at least {OLDEST_CLIENT} on your computer"
         raise Refusal(what, fix="upgrade it")

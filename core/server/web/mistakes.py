@@ -1,4 +1,4 @@
-"""Words the mistakes of a request as those of a document, but never with a value, which may be a secret."""
+"""Describes the mistakes of a request like those of a document, but never quotes a value, which may be a secret."""
 
 from __future__ import annotations
 
@@ -39,7 +39,10 @@ _ALLOWED = {
     **dict.fromkeys(("dict_type", "model_type", "model_attributes_type"), 'a mapping in braces, {{"NAME": …}}'),
     "missing": "a value, because this is required; `/docs` describes it",
 }
-"""By the type of pydantic's error; the descriptions of the API's fields say what they mean, not what is allowed."""
+"""The text for the allowed values, by the type of pydantic's error.
+
+The descriptions of the API's fields say what they mean, not what is allowed.
+"""
 
 _PARAMETERS = {
     "environment": NAME_RULE,
@@ -48,7 +51,7 @@ _PARAMETERS = {
     "terminal": "a terminal's type, such as `xterm`",
     "last-event-id": "the `id` of an event of this stream",
 }
-"""What is allowed for the parameters that have a pattern."""
+"""The text for the allowed values of each parameter that has a pattern."""
 
 _JSON_FIXES = {
     "Expecting property name": "write each name in double quotes",
@@ -60,7 +63,7 @@ _JSON_FIXES = {
     "Invalid \\": r"write a backslash as `\\`",
     "Extra data": "send one object",
 }
-"""By the beginning of the message of Python's `json`."""
+"""Advice for invalid JSON, by the beginning of the message from Python's `json`."""
 
 
 def invalid_request(
@@ -81,7 +84,7 @@ def invalid_request(
 
 
 def describe_refusal(connection: HTTPConnection, error: HTTPException) -> InvalidRequest:
-    """What FastAPI refuses before a route is called."""
+    """The error for a request that FastAPI refuses before it calls a route."""
     if isinstance(cause := error.__cause__, UnicodeDecodeError):
         line = cause.object.count(b"\n", 0, cause.start) + 1
         what = f"the body is not valid {cause.encoding.upper()} in line {line} (byte {cause.start + 1})"
@@ -106,7 +109,7 @@ def _invalid_json(error: json.JSONDecodeError) -> InvalidRequest:
 
 @cache
 def _request_model(body: Any) -> type[BaseModel]:
-    """The model in which FastAPI's places of errors are paths."""
+    """A model that wraps the body, so that the locations of FastAPI's errors are paths in it."""
     return create_model("Request", body=(body, ...))
 
 
@@ -133,7 +136,7 @@ def _allowed(detail: Mapping[str, Any], described: str) -> str:
 
 
 def _tree(data: Any, place: Path) -> Tree:
-    """With the types of the values on the way to one place, and none of their texts."""
+    """A tree of the data with the types of the values on the path to one place, but none of their texts."""
     tree, path = Tree("", data, {(): Position(1, "mapping")}), Path()
     for part in place:
         if part in (data if isinstance(data, dict) else range(len(data)) if isinstance(data, list) else ()):
