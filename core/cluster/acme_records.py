@@ -17,7 +17,7 @@ _TIMEOUT = 15.0
 
 
 def home_records(context: ClusterContext) -> Records:
-    """Raises `Refusal` if the file is damaged."""
+    """The home's copy of the ACME records. Raises `Refusal` if the file is damaged."""
     try:
         return decode(read_private(_file(context)))
     except (ValueError, TypeError, AttributeError):

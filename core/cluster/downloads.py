@@ -14,7 +14,7 @@ PACKAGES = frozenset({*system.PACKAGES, *balancer.PACKAGES, *gateway.PACKAGES, *
 """The packages of all roles, regardless of the document."""
 
 _UNUSED = {"containerd": ("cri-dockerd",), "docker": ("containerd", "runc")}
-"""By runtime, how the names of the artifacts begin that it does not need."""
+"""For each container runtime, the name prefixes of the artifacts that it does not need."""
 
 
 def needed_artifacts(blueprint: Blueprint, table: VersionTable) -> list[tuple[str, str]]:

@@ -86,7 +86,10 @@ class _History:
         return points
 
     def _of_containers(self, pod: _Item, total: tuple[UsagePoint, ...]) -> Iterator[tuple[str, tuple[UsagePoint, ...]]]:
-        """The points of a pod's containers; an only one shares the pod's point, which saves time and memory."""
+        """The usage history of each container of a pod.
+
+        A sole container shares the pod's point, to save time and memory.
+        """
         for container in pod.containers:
             name = f"{pod.name}/{container.name}"
             point = total[-1] if len(pod.containers) == 1 else _point(total[-1].time, [container.usage])

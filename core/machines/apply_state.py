@@ -80,7 +80,10 @@ async def _fetch_programs(
 
 
 async def _download(connection: Connection, artifacts: Artifacts, name: str, version: str, arch: str) -> None:
-    """In the order of need: all at once, they would end together, and no daemon could start meanwhile."""
+    """Download an artifact when its turn comes, in the order of need.
+
+    Downloads that all ran at once would end together, and no daemon could start meanwhile.
+    """
     async with connection.downloads.turn(0, rank_of(name)):
         await artifacts.fetch(name, version, arch)
 

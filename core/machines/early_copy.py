@@ -1,6 +1,6 @@
-"""Copies a directory tree while it is in use, and once it no longer is, only what has changed.
+"""Copies a directory tree in two passes: all of it while it is in use, then only the changes once it is idle.
 
-Nothing that was read in use is trusted: every block of the original at rest is compared with the copy by its checksum.
+The first pass is not trusted: every block of the idle original is compared with the copy by its checksum.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from core.support.errors import Trouble
 
 
 def early_directory(directory: str) -> str:
-    """Where the early copy of a directory is."""
+    """The path of a directory's early copy."""
     parent, _, name = directory.rpartition("/")
     return f"{parent}/.{name}.early"
 
@@ -38,7 +38,10 @@ async def abandon_early_copy(connection: Connection, directory: str) -> None:
 
 @dataclass(frozen=True, slots=True)
 class EarlyCopy:
-    """A copy on the `target` that has this `listing`; it `began` at that second of the source's clock."""
+    """A copy on `target` of a directory that is still in use on `source`.
+
+    `listing` describes the copy, and `began` is its start in seconds by the source's clock.
+    """
 
     source: Connection
     target: Connection
@@ -82,7 +85,7 @@ class EarlyCopy:
         await _relay(source, "pack_listed", self.directory, target, "overlay")
 
     async def _listing_after(self, changes: Difference) -> Listing:
-        """Only what was written is read again."""
+        """The listing of the copy after the changes. Only the blocks that were written are read again."""
         written, rewritten = {*changes.blocks}, {*changes.whole}
         known = {
             (path, number): checksum

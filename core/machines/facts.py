@@ -17,7 +17,10 @@ from core.support.shared_requests import BatchedRequests
 _FACTS = script("facts.sh")
 
 _TIMEOUT = 270
-"""Seconds, just below a step's deadline: a node's first answer has the checksums of 700 MB of programs."""
+"""The timeout in seconds, just below a step's deadline.
+
+A node's first answer takes long, because it has the checksums of 700 MB of programs.
+"""
 
 
 async def gather(connection: Connection, desired: DesiredState) -> Facts:

@@ -25,7 +25,7 @@ _KEY = re.compile(r"[a-z0-9_][A-Za-z0-9_./-]*")
 _SET = """while read -r path value; do
     printf '%s\\n' "$value" >"/proc/sys/$path" || { echo "/proc/sys/$path cannot be set to $value" >&2; exit 1; }
 done"""
-"""Without the line end, an empty value would not reach the kernel."""
+"""The script that sets sysctls. It writes a newline, without which an empty value would not reach the kernel."""
 
 _LOAD = 'PATH=$PATH:/usr/sbin:/sbin; while read -r name; do modprobe -- "$name" || exit 1; done'
 

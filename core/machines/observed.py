@@ -134,7 +134,7 @@ class HostFacts:
 
     @property
     def is_in_use(self) -> bool:
-        """Whether a deployment has had the machine, and has not released it."""
+        """Whether a deployment has used the machine and has not released it."""
         return bool(self.mark or self.authority or self.hosts)
 
 

@@ -1,4 +1,4 @@
-"""A directory tree as a listing with checksums, and what makes one tree like another; no I/O."""
+"""Lists a directory tree with checksums, and computes the changes that make one tree equal to another; no I/O."""
 
 from __future__ import annotations
 
@@ -7,12 +7,12 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
 BLOCK = 4 << 20
-"""Bytes of a larger file that are compared and sent together, as in `tree.sh`."""
+"""The size in bytes of the blocks in which large files are compared and sent, as in `tree.sh`."""
 
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """What a copy must preserve. `link` is a symbolic link's target, or the first name of a file that has several.
+    """The properties of a tree's entry that a copy must preserve.
 
     `sums` has one checksum for each block of a file. `time` is that of its last modification, as `touch` takes it,
     and `changed` the second in which its inode last changed.
@@ -33,7 +33,7 @@ class Entry:
 
 
 Listing = Mapping[bytes, Entry]
-"""By path, each beginning with a dot; a directory precedes its content."""
+"""A tree's entries by path. Each path begins with a dot, and a directory precedes its content."""
 Block = tuple[bytes, int]
 """The path of a file, and the number of one of its blocks."""
 
@@ -83,10 +83,10 @@ def block_records(listing: Listing, blocks: Iterable[Block]) -> Iterator[bytes]:
 
 
 def difference(original: Listing, copy: Listing, since: int) -> Difference:
-    """What makes the copy like the original.
+    """The changes that make the copy equal to the original.
 
-    What has changed `since` it was copied is sent again even if it looks alike, for its ACLs and extended attributes;
-    a file that is sent in blocks keeps those of the copy.
+    An entry that has changed `since` the copy began is sent again even if it looks the same, because of its ACLs and
+    extended attributes. A file that is sent in blocks keeps those of the copy.
     """
     drop = [path for path, entry in copy.items() if path not in original or original[path].kind != entry.kind]
     stale = [path for path, entry in original.items() if entry != copy.get(path) or entry.changed >= since]
@@ -104,6 +104,9 @@ def _can_patch(new: Entry, old: Entry) -> bool:
 
 
 def _differing(new: Entry, old: Entry) -> list[int]:
-    """Writing a block also sets the file's size and time, so at least one is."""
+    """The numbers of the blocks that differ between two versions of a file.
+
+    If only the metadata differs, the last block is included, because writing a block also sets size and time.
+    """
     numbers = [number for number, checksum in enumerate(new.sums) if old.sums[number : number + 1] != (checksum,)]
     return numbers or ([] if new == old else [new.blocks - 1])

@@ -139,7 +139,7 @@ class KnowsSystems(Protocol):
     """A provider whose images may state their operating system."""
 
     async def systems(self, specs: Sequence[MachineSpec]) -> dict[str, str]:
-        """Those that are stated, as "debian 13", by the image's name."""
+        """The operating systems that the specs' images state, such as "debian 13", by image name."""
         ...
 
 
@@ -157,7 +157,7 @@ class SharesAddress(Protocol):
     """A provider whose machines may all listen on one address of this computer."""
 
     def socket_url(self, url: str) -> str:
-        """Where this computer reaches the API server that has this URL."""
+        """The URL at which this computer reaches the API server that has the given URL."""
         ...
 
 
@@ -177,7 +177,10 @@ class ManagesNetwork(Protocol):
     async def create_network(self, specs: Sequence[MachineSpec], report: Report) -> None: ...
 
     async def former_role_changes(self, specs: Sequence[MachineSpec]) -> list[Change]:
-        """What is still open for extra roles that machines had; `create_network` leaves that, as they still serve."""
+        """The pending changes that close the access of extra roles that machines no longer have.
+
+        `create_network` leaves that access open, because the machines still serve in those roles.
+        """
         ...
 
     async def close_former_roles(self, specs: Sequence[MachineSpec], report: Report) -> None: ...

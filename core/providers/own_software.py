@@ -1,4 +1,4 @@
-"""What a machine's own container software means for a deployment, which must neither remove nor displace it."""
+"""Checks a machine's existing container software, which a deployment must neither remove nor displace."""
 
 from __future__ import annotations
 
@@ -12,7 +12,10 @@ DOCKER_CE = "docker-ce"
 """Docker's own engine, which a Docker host uses in place of the distribution's."""
 
 _OF_DOCKER = frozenset({DOCKER_CE, "docker-ce-cli", "docker-ce-rootless-extras", "containerd.io"})
-"""They conflict with the distribution's docker.io or containerd, and a node's containerd would displace theirs."""
+"""Docker's own packages.
+
+They conflict with the distribution's docker.io or containerd, and a node's containerd would displace theirs.
+"""
 
 _OF_OTHERS = frozenset({"moby-engine", "moby-cli", "moby-containerd", "podman-docker", "snap:docker"})
 
@@ -47,7 +50,10 @@ def check_engine_settings(name: str, facts: HostFacts) -> None:
 
 
 def _read_settings(content: bytes) -> dict[str, Any]:
-    """The settings with their `features`; a malformed file counts as setting what it mentions."""
+    """The settings of a daemon.json, including its `features`.
+
+    A malformed file counts as setting all that it mentions.
+    """
     try:
         settings = json.loads(content or "{}")
         return {**settings, **(settings.get("features") or {})}

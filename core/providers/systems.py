@@ -16,7 +16,10 @@ SYSTEMS = {
     "ubuntu 26.04": "its AppArmor denies signals among the processes of `kubectl exec` and of exec probes, "
     "so that programs such as nslookup crash there",
 }
-"""By ID and VERSION_ID of /etc/os-release, each with what is known not to work on a node with containerd."""
+"""The supported systems, by ID and VERSION_ID of /etc/os-release.
+
+Each value says what is known not to work on a node with containerd.
+"""
 
 DISTRIBUTIONS = frozenset(system.partition(" ")[0] for system in SYSTEMS)
 

@@ -32,17 +32,23 @@ _FOLDER, _PAIR = "/etc/kubernetes/acme", "/etc/kubernetes/pki/acme"
 _AUTHORITY, _KEY, _RESOLVERS = (f"{_FOLDER}/{name}" for name in ("directory.crt", "account.key", "resolv.conf"))
 
 WITHOUT_AGENT = replace(stopped_units(_UNIT), absent=(_PROGRAMS, _FOLDER, f"{_PAIR}.crt", f"{_PAIR}.key"))
-"""A control plane whose cluster no longer has `acme`."""
+"""The desired state of a control plane whose cluster no longer has `acme`."""
 
 
 def account_name(acme: Acme) -> str:
-    """lego cannot change an account, so other values make another one."""
+    """The name of the ACME account: a hash of its directory, email and key id.
+
+    lego cannot change an account, so different values must lead to a new one.
+    """
     key_id = acme.external_account.key_id if acme.external_account else ""
     return hashlib.sha256(f"{acme.directory} {acme.email} {key_id}".encode()).hexdigest()[:16]
 
 
 def agent_state(blueprint: Blueprint, node: Node, acme: Acme) -> DesiredState:
-    """The agent runs without privileges, and resolves names as pods do."""
+    """The desired state of the ACME agent on a control plane.
+
+    It runs without privileges, and resolves names as pods do.
+    """
     cluster, credentials = blueprint.cluster, tuple(_credentials(blueprint, node, acme))
     servers = "".join(f"nameserver {server}\n" for server in cluster.nameservers)
     resolvers = [File(_RESOLVERS, servers.encode())] if servers else []
@@ -79,7 +85,7 @@ def _modules() -> tuple[File, ...]:
 
 
 def gateway_addresses(blueprint: Blueprint) -> dict[str, str]:
-    """The address at which clients reach each gateway, by the one at which nodes do."""
+    """Map the address at which nodes reach each gateway to the address at which clients reach it."""
     public = balancer_addresses(blueprint)
     return {blueprint.address(blueprint.layout.node(name)): address for name, address in public.items()}
 

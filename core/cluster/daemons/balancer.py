@@ -40,7 +40,7 @@ def balancer_state(blueprint: Blueprint, node: Node) -> DesiredState:
 
 
 def without_unneeded_balancer(blueprint: Blueprint, node: Node, state: DesiredState) -> DesiredState:
-    """The state of a machine, without a balancer if its cluster needs none."""
+    """The machine's state, plus the removal of its API balancer if the cluster needs none."""
     unneeded = not node.is_control_plane and not blueprint.has_api_balancer
     return combine([state, _NO_BALANCER]) if unneeded else state
 

@@ -17,9 +17,11 @@ pkg/controller/apis/config/v1alpha1), and in a new cluster it first creates a se
 
 
 _FAILOVER = {f"default-{state}-toleration-seconds": "15" for state in ("not-ready", "unreachable")}
-"""How long a pod stays on a node that has been silent for 50 s, instead of 300 (kubernetes,
-plugin/pkg/admission/defaulttolerationseconds). Those 50 s outlast a kubelet's 45 with a dead API server
-(pkg/controller/nodelifecycle/config/v1alpha1/defaults.go), so they stay."""
+"""The flags that evict a pod 15 s, instead of 300, after its node has been silent for 50 s.
+
+Source: kubernetes, plugin/pkg/admission/defaulttolerationseconds. The 50 s are not shortened, because they outlast a
+kubelet's 45 s with a dead API server (pkg/controller/nodelifecycle/config/v1alpha1/defaults.go).
+"""
 
 
 def control_plane_flags(cluster: KubernetesCluster) -> dict[str, dict[str, str]]:

@@ -88,13 +88,16 @@ def gateway_state(
 
 
 AGENT_STOPPED = stopped_units("gondolier-gateway.service")
-"""Comes before `NO_GATEWAY`: systemd stops HAProxy first, and an agent that starts it again cancels its own stop."""
+"""The state that stops the gateway agent, to be applied before `NO_GATEWAY`.
+
+Otherwise systemd stops HAProxy first, and an agent that starts HAProxy again cancels its own stop.
+"""
 
 NO_GATEWAY = DesiredState(
     absent=(_PACKAGE, CONFIGURATION, _KEYS, _UNIT, _DROP_IN, "/etc/haproxy/haproxy.cfg", str(Path(STATUS).parent)),
     units=stopped_units("haproxy.service").units,
 )
-"""A machine that was a gateway, apart from `AGENT`; its packages stay."""
+"""The desired state of a former gateway. It does not cover `AGENT`, and the packages stay installed."""
 
 
 @cache

@@ -12,9 +12,10 @@ _ROOTS = "/root/.kube/config"
 
 
 def kubectl_state(blueprint: Blueprint) -> DesiredState:
-    """An administrator's kubeconfig where kubeadm has it, and a copy for root unless root has one.
+    """The state with an administrator's kubeconfig at kubeadm's path, and a copy for root unless root has one.
 
-    It only names the files of its credentials, so the copy is written once and outlasts renewals and rotations.
+    The kubeconfig only names the files of its credentials, so the copy is written once and outlasts renewals and
+    rotations.
     """
     text = _kubeconfig(blueprint.cluster.name)
     files = (*pair_files(f"{_PKI}/admin", blueprint.pair("admin")), secret_file(_ADMIN, text))

@@ -20,9 +20,10 @@ _RESOLV_CONF = "/etc/kubernetes/resolv.conf"
 """The resolv.conf for pods with `dnsPolicy: Default` if the cluster's spec names DNS servers."""
 
 _LOGINS = "/etc/kubernetes/registries/config.json"
-"""The logins for all pods, in the kubelet's working directory; the file in /var/lib/kubelet may be somebody else's.
+"""The file with the registry logins for all pods, in the kubelet's working directory.
 
-A kubelet keeps what it has read for five minutes (pkg/credentialprovider, config.go and provider.go), so it restarts.
+The file in /var/lib/kubelet is not used, as it may be somebody else's. A kubelet caches the logins for five minutes
+(pkg/credentialprovider, config.go and provider.go), so a change restarts it.
 """
 
 _KUBELET_FILES = ("/etc/kubernetes/kubelet.yaml", "/etc/kubernetes/kubelet.kubeconfig")

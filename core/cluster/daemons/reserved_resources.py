@@ -36,8 +36,10 @@ _PRIORITIES = {
     "etcd.service": "[Service]\nCPUWeight=500\nIOWeight=1000\nMemoryLow=256M\n",
     "kube-apiserver.service": "[Service]\nCPUWeight=300\nMemoryLow=512M\n",
 }
-"""A weight counts only among siblings, and is 100 by default (systemd.resource-control(5)): the slice's counts against
-the pods, the services' against HAProxy and the container runtime.
+"""The systemd drop-ins that give the control plane priority, by unit.
+
+A weight counts only among siblings, and is 100 by default (systemd.resource-control(5)): the slice's counts against the
+pods, the services' against HAProxy and the container runtime.
 """
 
 
@@ -47,10 +49,11 @@ def disk_thresholds(quirks: Quirks) -> dict[str, object]:
 
 
 def reserved_resources(node: Node, quirks: Quirks) -> dict[str, dict[str, str]]:
-    """The kubelet's settings: on a machine with one role each at most a tenth, so that small ones stay usable.
+    """The kubelet's settings that reserve resources for the daemons and the system.
 
-    A node that was set up without them gets none: a restarted kubelet rejects running pods that no longer fit
-    (kubernetes, pkg/kubelet/kubelet.go, HandlePodAdditions).
+    On a machine with one role, each reservation is at most a tenth, so that small machines stay usable. A node that was
+    set up without reservations gets none: a restarted kubelet rejects running pods that no longer fit (kubernetes,
+    pkg/kubelet/kubelet.go, HandlePodAdditions).
     """
     if node.is_control_plane and node.runs_pods:
         return _beside_applications(quirks)
@@ -61,9 +64,10 @@ def reserved_resources(node: Node, quirks: Quirks) -> dict[str, dict[str, str]]:
 
 
 def _beside_applications(quirks: Quirks) -> dict[str, dict[str, str]]:
-    """A quarter of the memory, from 1 to 4 GiB: the kernel holds all pods together to the rest.
+    """The reservations of a control plane that also runs pods: a quarter of the memory, from 1 to 4 GiB.
 
-    A machine with less than 2 GB gives up half, because a kubelet does not start if nothing is left.
+    The kernel limits all pods together to the rest. A machine with less than 2 GB reserves half, because a kubelet does
+    not start if nothing is left.
     """
     size = max(1, round(quirks.memory / _HALF_GIB)) * 512 if quirks.memory else 4096
     memory = min(max(1024, size // 4), 4096, size // 2)
@@ -72,7 +76,10 @@ def _beside_applications(quirks: Quirks) -> dict[str, dict[str, str]]:
 
 
 def priority_state(node: Node) -> DesiredState:
-    """The weights of a control plane with extra roles; systemd applies them without a restart."""
+    """The state with the priority drop-ins for a control plane that has extra roles, and without them otherwise.
+
+    systemd applies them without a restart.
+    """
     paths = {f"/etc/systemd/system/{unit}.d/gondolier-priority.conf": text for unit, text in _PRIORITIES.items()}
     files = tuple(File(path, text.encode(), 0o600) for path, text in paths.items())
     return DesiredState(files=files) if node.extra_roles else DesiredState(absent=tuple(paths))

@@ -67,7 +67,10 @@ async def observe_certificates(context: ClusterContext) -> list[Validity]:
 
 
 async def refuse_expired(context: ClusterContext, change: str) -> None:
-    """Raises `Refusal` if certificates have expired, for a change that needs etcd before a run would renew them."""
+    """Raise `Refusal` if certificates have expired.
+
+    This guards a change that needs etcd before a run would renew them.
+    """
     now = time.time()
     if any(each.ends <= now and not each.authority for each in await observe_certificates(context)):
         raise Refusal(

@@ -28,7 +28,7 @@ def _is_replica(pod: PodRow) -> bool:
 
 
 def _volume_problem(observed: ClusterObservation) -> str:
-    """Why the volumes are not intact, or ""; only a deployment changes that, so waiting is useless."""
+    """The reason why the volumes are not intact, or "". Only a deployment can change that, so waiting is useless."""
     failing = {condition.type: condition.message for condition in observed.conditions if condition.status == "False"}
     return failing.get(VOLUMES, "")
 
@@ -54,7 +54,7 @@ class _ConditionWait:
         self.missing, self.warnings = observed.missing(), observed.warnings
         self.volume_problem = _volume_problem(observed) if self.context.as_installed else ""
         if self.unannounced:
-            # What a new cluster lacks would read like faults in its plan.
+            # Omit the details: in the plan of a new cluster, its unmet conditions would read like faults.
             return [replace(change, after="") for change in self.missing] or single_change("wait", "Ready")
         return self.missing
 

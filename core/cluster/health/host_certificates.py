@@ -1,4 +1,4 @@
-"""The condition about the certificates of host names, from what the ACME agents report; it is no part of `Ready`."""
+"""The condition for the certificates of host names, based on the ACME agents' reports. It is not part of `Ready`."""
 
 from __future__ import annotations
 
@@ -23,12 +23,15 @@ from core.support.redact import redact
 TYPE = "HostCertificatesValid"
 
 _SILENCE = 600
-"""Seconds without a renewed lease after which no agent runs; far more than an order takes, as clocks differ."""
+"""The seconds without a lease renewal after which no agent counts as running.
+
+This is far longer than an order takes, because clocks may differ.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """What is to be said about a host name; `reason` is empty if all is well."""
+    """The assessment of one host name's certificate; `reason` is empty if all is well."""
 
     status: Status
     reason: str
@@ -36,7 +39,7 @@ class Finding:
 
 
 async def host_certificate_conditions(context: ClusterContext) -> tuple[ConditionStatus, ...]:
-    """The condition, for a cluster with `acme`."""
+    """The condition `HostCertificatesValid`, or nothing for a cluster without `acme`."""
     if (acme := context.blueprint.cluster.acme) is None:
         return ()
     try:
@@ -60,7 +63,10 @@ async def observe_hosts(context: ClusterContext, acme: Acme) -> dict[str, Findin
 
 
 def hosts_condition(findings: Mapping[str, Finding], environment: str, *, is_running: bool) -> ConditionStatus:
-    """The problems, or else the certificate that expires first and those with remarks."""
+    """Combine the findings into one condition.
+
+    Its message lists the problems or, without any, the certificate that expires first and those with remarks.
+    """
     ordered = sorted(findings.values(), key=lambda finding: finding.status.ends)
     problems = [(finding.reason, finding.text) for finding in ordered if finding.reason]
     if not is_running:
@@ -74,7 +80,7 @@ def hosts_condition(findings: Mapping[str, Finding], environment: str, *, is_run
 
 
 def judge(host: str, status: Status, addresses: Collection[str], now: float) -> Finding:
-    """What a status means for the user; `addresses` are the gateways' public ones."""
+    """Turn an agent's status of a host name into a finding for the user; `addresses` are the gateways' public ones."""
     tense = "expired on" if status.ends <= now else "is valid until"
     fact = f"the certificate {tense} {_date(status.ends)}" if status.ends else "no certificate yet"
     text = ": ".join(filter(None, (host, fact, _cause(host, status, addresses))))
@@ -82,7 +88,10 @@ def judge(host: str, status: Status, addresses: Collection[str], now: float) -> 
 
 
 def _reason(status: Status, now: float) -> str:
-    """lego renews when about a third of the lifetime is left, so an earlier failure is only that of a look."""
+    """The condition's reason for a certificate's status, or "" if all is well.
+
+    lego renews when about a third of the lifetime is left, so an earlier error is a failed check, not a failed renewal.
+    """
     if not status.ends:
         return {"Unresolved": "Unresolved", "Failed": "OrderFailed"}.get(status.state, "NotIssued")
     left = (status.ends - now) / max(status.ends - status.starts, 1)
@@ -109,7 +118,10 @@ def _cause(host: str, status: Status, addresses: Collection[str]) -> str:
 
 
 def _dns_record(host: str, address: str) -> str:
-    """An inventory may know a gateway only by a name or an IPv6 address."""
+    """Describe the A record that a host name needs.
+
+    An inventory may know a gateway only by a name or an IPv6 address.
+    """
     is_ipv4 = address.replace(".", "").isdecimal()
     return f"`{host}. A {address}`" if is_ipv4 else f"`{host}. A` with the IPv4 address of {address}"
 

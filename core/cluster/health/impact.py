@@ -1,4 +1,4 @@
-"""What the death of one machine takes with it; pure functions of where things are."""
+"""Computes the impact of one machine's failure from a cluster's topology. Pure functions."""
 
 from __future__ import annotations
 
@@ -12,7 +12,10 @@ from core.cluster.spec.membership import quorum
 
 @dataclass(frozen=True, slots=True)
 class Workload:
-    """The machine of each ready replica; those of a `pinned` workload do not start again elsewhere by themselves."""
+    """A workload's placement: the machine of each ready replica.
+
+    The replicas of a `pinned` workload do not restart elsewhere by themselves.
+    """
 
     machines: tuple[str, ...]
     pinned: bool = False
@@ -21,14 +24,17 @@ class Workload:
 
 @dataclass(frozen=True, slots=True)
 class Topology:
-    """The machines that work, by what they do. `members` counts all voters; `volumes` has the machine of each."""
+    """A cluster's working machines by function, and the placement of its workloads and volumes.
+
+    `members` counts all etcd voters, healthy or not; `volumes` maps each volume to its machine.
+    """
 
     api_servers: frozenset[str]
     voters: frozenset[str]
     members: int
     workers: frozenset[str]
     gateways: Mapping[str, str]
-    """The public address of each."""
+    """The public address of each gateway."""
     workloads: Mapping[str, Workload]
     volumes: Mapping[str, str]
 
@@ -38,7 +44,7 @@ class Topology:
 
 
 def impact_of(topology: Topology, machine: str) -> Impact:
-    """What stops or is lost if this machine dies now."""
+    """The impact if this machine fails now."""
     loses_quorum = machine in topology.voters and len(topology.voters) - 1 < quorum(topology.members)
     loses_api = loses_quorum or topology.api_servers == {machine}
     alone = {name: workload for name, workload in topology.workloads.items() if {*workload.machines} == {machine}}
@@ -56,7 +62,7 @@ def impact_of(topology: Topology, machine: str) -> Impact:
 
 
 def rescheduled(planned: Topology, leaving: Iterable[str], replicas: Mapping[str, int]) -> Topology:
-    """The topology once replicas have left those machines, and some workloads have these numbers of them."""
+    """The expected topology after replicas have left the `leaving` machines and workloads are scaled to `replicas`."""
     gone = set(leaving)
 
     def placed(name: str, workload: Workload) -> Workload:
@@ -70,7 +76,7 @@ def rescheduled(planned: Topology, leaving: Iterable[str], replicas: Mapping[str
 
 
 def new_risks(before: Topology, after: Topology) -> Impact:
-    """What one machine's death can take afterwards, and none could before."""
+    """The losses that one machine's failure could cause in the topology `after`, but not in `before`."""
     old, new = _at_risk(before), _at_risk(after)
     return Impact(
         restarting=tuple(name for name in new.restarting if name not in (*old.restarting, *old.stopping)),

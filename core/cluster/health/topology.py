@@ -19,7 +19,10 @@ from core.support.errors import Unknown
 
 INGRESS, _DNS = "kube-system/gondolier-ingress", "kube-system/coredns"
 _NEEDED_BY_APPLICATIONS = (INGRESS, _DNS)
-"""The rest of kube-system can be away for a while without a client noticing."""
+"""The system workloads that applications need.
+
+The rest of kube-system can be down for a while without a client noticing.
+"""
 _SHARED_ACCESS = frozenset({"ReadWriteMany", "ReadOnlyMany"})
 
 
@@ -52,7 +55,7 @@ class _Pod(Part, frozen=True):
 
 
 async def read_topology(context: ClusterContext, working: Collection[Node], voters: Mapping[str, bool]) -> Topology:
-    """The topology of the `working` nodes; `voters` says for each whether it is healthy."""
+    """The topology of the `working` nodes; `voters` tells for each etcd voter whether it is healthy."""
     api = await context.api()
     pods, volumes = await asyncio.gather(api.list(paths.pods(), _Pod), local_volumes(api))
     shared = await _shared_claims(api, pods) - {volume.claim for volume in volumes}
@@ -86,7 +89,10 @@ def _public_address(context: ClusterContext, node: Node) -> str:
 
 
 async def _shared_claims(api: Cluster, pods: Sequence[_Pod]) -> set[str]:
-    """Any other volume stays attached to a dead node (kubernetes.io, "Node Shutdowns", non-graceful node shutdown)."""
+    """The claims whose access mode lets several nodes share the volume.
+
+    Any other volume stays attached to a dead node (kubernetes.io, "Node Shutdowns", non-graceful node shutdown).
+    """
     path = paths.collection("v1", "persistentvolumeclaims")
     claims: Sequence[Object] = await api.list(path, dict) if any(pod.claims for pod in pods) else ()
     shared = (
@@ -112,7 +118,11 @@ def _workloads(pods: Sequence[_Pod], shared: set[str]) -> dict[str, Workload]:
 
 
 def _workload_of(pod: _Pod) -> tuple[str, str]:
-    """A ReplicaSet is named after its Deployment and this label (kubernetes, pkg/controller/deployment/sync.go)."""
+    """The kind of a pod's controller, and the "namespace/name" of its workload.
+
+    A ReplicaSet is named after its Deployment and the label `pod-template-hash` (kubernetes,
+    pkg/controller/deployment/sync.go).
+    """
     metadata = pod.metadata
     owner = next((owner for owner in metadata.owner_references if owner.controller), None)
     kind, name = (owner.kind, owner.name) if owner else ("Pod", metadata.name)

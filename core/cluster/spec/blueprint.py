@@ -186,7 +186,10 @@ class Blueprint:
 
     @property
     def system_replicas(self) -> int:
-        """The replicas of DNS and the ingress controller; on one machine, a second would only take memory."""
+        """The number of replicas of DNS and the ingress controller.
+
+        On a single machine, a second would only waste memory.
+        """
         return min(2, len({*self.layout.control_planes, *self.layout.of("worker")}))
 
     def server(self, node: Node) -> str:

@@ -26,7 +26,7 @@ class Layout:
     stand_in: str = ""
 
     def with_stand_in(self, node: Node) -> Layout:
-        """The layout with a worker that would otherwise leave, if it exists."""
+        """The layout with this worker as its stand-in, which therefore does not leave."""
         leaving = tuple(other for other in self.leaving if other.name != node.name)
         return Layout((*self.nodes, node), leaving, self.undeclared, node.name)
 

@@ -19,10 +19,11 @@ GATEWAY_TAINT = "gondolier.io/gateway"
 ROLE_LABEL = "node-role.kubernetes.io/"
 
 UNREADY_TAINTS = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
-"""A new node has the first from its registration (kubernetes, plugin/pkg/admission/nodetaint/admission.go).
+"""The taints of a node that is not ready or unreachable.
 
-The scheduler avoids it until a controller removes them (pkg/controller/nodelifecycle, `doNoScheduleTaintingPass`),
-which in a new cluster can be many seconds after the node reports that it is ready.
+A new node has the first from its registration (kubernetes, plugin/pkg/admission/nodetaint/admission.go). The scheduler
+avoids the node until a controller removes them (pkg/controller/nodelifecycle, `doNoScheduleTaintingPass`), which in a
+new cluster can be many seconds after the node reports that it is ready.
 """
 
 TRANSIENT_TAINTS = (*UNREADY_TAINTS, "node.kubernetes.io/unschedulable")
@@ -105,7 +106,7 @@ def label_changes(
 
 
 def _declared_labels(cluster: KubernetesCluster, node: Node) -> dict[str, str]:
-    """The labels of its group and of those that it stands in for, so that selectors of pods keep matching."""
+    """The labels of a node's group and of the groups of its extra roles, so that pods' selectors keep matching."""
     labels = dict[str, str]()
     for role in node.extra_roles:
         labels |= {**cluster.group(role).labels, f"{ROLE_LABEL}{role}": ""}

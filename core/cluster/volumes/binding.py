@@ -53,7 +53,7 @@ async def delete_note(api: Cluster, volume: LocalVolume) -> None:
 
 
 async def is_unwanted(api: Cluster, volume: LocalVolume) -> bool:
-    """Whether its claim is gone, and its policy is to delete the data then."""
+    """Whether the volume's claim is gone and its reclaim policy is `Delete`."""
     if not volume.claim or volume.manifest["spec"].get("persistentVolumeReclaimPolicy") != "Delete":
         return False
     return await api.get(paths.item("v1", "persistentvolumeclaims", *volume.claim.split("/"))) is None

@@ -42,7 +42,7 @@ class Survey:
         return max(copies, key=lambda name: (_stamp_time(volume, copies[name]), name == volume.node), default="")
 
     def early_copies(self, volume: LocalVolume) -> list[str]:
-        """The machines on which an interrupted move has left a copy that was begun in use."""
+        """The machines on which an interrupted move has left an early copy, one begun while the volume was in use."""
         return [name for name, trees in self.trees.items() if early_directory(volume.directory) in trees]
 
     def is_unused(self, volume: LocalVolume) -> bool:

@@ -119,7 +119,10 @@ async def pods_with_data(context: ClusterContext, node: str) -> set[str]:
 async def move_volumes(
     context: ClusterContext, survey: Survey, move: VolumeMove, report: Report, evict: Evict | None = None
 ) -> None:
-    """Move the volumes. Raises `Transient` if the deletion of a claim has disturbed that: the others can still move."""
+    """Move the volumes.
+
+    Raises `Transient` if a claim was deleted during the move, as the other volumes can still move.
+    """
     try:
         await _move_all(context, survey, move, report, evict)
     except Transient:
@@ -135,7 +138,7 @@ async def move_volumes(
 
 
 async def _forget(context: ClusterContext, volume: LocalVolume, move: VolumeMove) -> None:
-    """Delete what a move has made for a volume whose data its provisioner deletes."""
+    """Delete a move's partial copies and note for a volume whose data its provisioner is deleting."""
     target = await _connect(context, move.target)
     await abandon_early_copy(target, volume.directory)
     await directory_trees.discard_incoming(target, volume.directory)
@@ -145,7 +148,7 @@ async def _forget(context: ClusterContext, volume: LocalVolume, move: VolumeMove
 async def _move_all(
     context: ClusterContext, survey: Survey, move: VolumeMove, report: Report, evict: Evict | None
 ) -> None:
-    """After an error, a volume that has not arrived is bound to its machine again."""
+    """Move each volume in turn. After an error, the volume that has not arrived is bound to its old machine again."""
     for volume in move.volumes:
         await abandon_early_copies(context, survey, volume)
     is_probed = not move.parked and await has_probed_pod(await context.api(), move.volumes[-1])
@@ -168,7 +171,7 @@ async def _move_all(
 
 
 async def abandon_early_copies(context: ClusterContext, survey: Survey, volume: LocalVolume) -> None:
-    """Delete what an interrupted move has copied in advance."""
+    """Delete the early copies that an interrupted move has left of a volume."""
     for machine in survey.early_copies(volume):
         await abandon_early_copy(await _connect(context, machine), volume.directory)
 
@@ -176,7 +179,7 @@ async def abandon_early_copies(context: ClusterContext, survey: Survey, volume: 
 async def _prepare(
     context: ClusterContext, move: VolumeMove, report: Report, evict: Evict | None
 ) -> dict[str, EarlyCopy]:
-    """All that can be done while the pods run, and then their eviction; returns the early copies by volume."""
+    """Pull images and copy data while the pods still run, then evict them; returns the early copies by volume."""
     api, early = await context.api(), dict[str, EarlyCopy]()
     consumers = [pod for volume in move.volumes for pod in await binding.consumers_of(api, volume)]
     if running := [pod for pod in consumers if pod["spec"]["nodeName"] == move.source]:
@@ -197,7 +200,7 @@ async def _prepare(
 async def _copy(
     source: Connection, target: Connection, directory: str, stamp: str, early: EarlyCopy | None, *, report: Report
 ) -> str:
-    """An early copy that cannot be completed gives way to a whole new one."""
+    """Copy a directory by finishing its early copy, or from scratch if there is none or it cannot be finished."""
     if early is not None:
         try:
             return await early.finish(stamp)

@@ -57,14 +57,18 @@ class Placement:
         return all(fits(consumer, node, self.nodes, neighbours) for consumer in consumers or [_ANY_POD])
 
     def is_repelled(self, volume: LocalVolume, taint: Object) -> bool:
-        """Whether a taint keeps away a pod of a volume, or of one that belongs with it."""
+        """Whether a taint keeps away a pod that uses this volume or a volume that must stay on the same node."""
         consumers = [consumer for member in self.colocated(volume) for consumer in self.consumers(member)]
         return not all(tolerates(consumer, taint) for consumer in consumers or [_ANY_POD])
 
     def ranked(
         self, volume: LocalVolume, candidates: Collection[str], workers: Collection[str], new: Collection[str] = ()
     ) -> list[str]:
-        """The best first: the node of the pods' other volumes, one that suits, a worker, few volumes, a `new` one."""
+        """The candidate nodes for a volume, best first.
+
+        The criteria, in order: it has the pods' other volumes, suits the volume, is a worker, has few volumes, is
+        `new`.
+        """
         shared = {member.node for member in self.colocated(volume)}
         volume_counts = Counter(counted.node for counted in self.volumes)
 

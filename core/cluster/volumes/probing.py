@@ -35,7 +35,7 @@ async def hasten_probes(api: Cluster, volume: LocalVolume) -> None:
             return
         change = {"metadata": {"annotations": {_ANNOTATION: str(int(time.time()))}}}
         for metadata in waiting:
-            # It may be gone, or an admission policy may forbid this; then its own period applies.
+            # The pod may be gone, or an admission policy may forbid the patch; then its probe period applies.
             with suppress(Trouble):
                 await api.patch(paths.pod(metadata["namespace"], metadata["name"]), change)
         await asyncio.sleep(1)

@@ -54,7 +54,7 @@ async def read_access_rules(cluster: Cluster, namespace: str) -> AccessRules:
 
 
 def by_resource(rules: Iterable[Rule]) -> tuple[AccessRule, ...]:
-    """All that the rules allow for each resource or URL."""
+    """Merge the rules into the allowed verbs for each resource or URL."""
     allowed: dict[tuple[str, tuple[str, ...]], set[str]] = defaultdict(set)
     for rule in rules:
         resources = [_name(resource, group) for resource in rule.resources for group in rule.api_groups or ("",)]

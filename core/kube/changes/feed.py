@@ -95,7 +95,7 @@ class ClusterFeed:
         self.add(changes)
 
     def note(self, part: str, trouble: str) -> None:
-        """Record an error in a part of the feed that is not a kind; "" says that it is over."""
+        """Record an error in a part of the feed that is not a kind; "" clears it."""
         self._troubles[part] = trouble
         if not trouble:
             del self._troubles[part]

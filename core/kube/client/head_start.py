@@ -15,23 +15,23 @@ from contextlib import closing
 from urllib.parse import urlsplit
 
 _SECONDS = 0.2
-"""How long the import waits after the request has begun, so that a near cluster's rows are painted first."""
+"""The delay from the start of the request to aiohttp's import, so that a nearby cluster's rows are painted first."""
 
 _SILENCE_SECONDS = 2.0
-"""How long the server may be silent; it is short because a thread cannot be cancelled."""
+"""The timeout for the server's answer. It is short because a thread cannot be cancelled."""
 
 _GZIP = 16 + zlib.MAX_WBITS
 
 
 class HeadStart:
-    """At most one request of a process, and only if it was `offered`."""
+    """Sends one request without aiohttp: at most once per process, and only if that was `offered`."""
 
     def __init__(self) -> None:
         self.offered = False
         self._end = 0.0
 
     def take(self) -> bool:
-        """Whether the caller may `fetch`."""
+        """Claim the head start; returns whether the caller may `fetch`."""
         offered, self.offered = self.offered, False
         return offered and "aiohttp" not in sys.modules
 

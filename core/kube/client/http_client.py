@@ -53,7 +53,7 @@ async def open_client(
         Trouble: the kubeconfig cannot be read or is incomplete, or its certificates do not match.
     """
     await ensure_aiohttp()
-    # Only now that aiohttp has loaded urllib, for which the first paint must not wait.
+    # Imported only now that aiohttp has loaded urllib, because the first paint must not wait for that.
     from core.support.proxies import is_in_no_proxy_network, proxy_for, with_proxy
 
     with client_settings(resolve_context(kubeconfig, name), name, file) as declared:

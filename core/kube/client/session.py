@@ -133,7 +133,7 @@ class Session:
         return Connection(client.pool, host, headers, client.options, credential, server)
 
     async def fetch_ahead(self, target: str, accept: str) -> bytes | None:
-        """The answer for a path with its query, if this request gets the head start and succeeds."""
+        """The response body for a path with its query if this request gets the head start and succeeds, else None."""
         if not (isinstance(self.kubeconfig, KubeContext) and self.servers is None and HEAD_START.take()):
             return None
         credential = await self._credential()

@@ -17,7 +17,7 @@ _read_authorities = ssl.SSLContext.set_default_verify_paths
 
 
 class _DeferredContext(ssl.SSLContext):
-    """Trusts nobody yet; before its first connection it reads the authorities and becomes an ordinary context."""
+    """A TLS context that loads the system's authorities just before its first connection, and becomes a normal one."""
 
     def wrap_bio(self, *arguments: Any, **options: Any) -> ssl.SSLObject:
         return _completed(self).wrap_bio(*arguments, **options)
@@ -36,7 +36,10 @@ def _completed(context: ssl.SSLContext) -> ssl.SSLContext:
 
 @contextmanager
 def deferred_system_trust() -> Iterator[None]:
-    """Defer it for the contexts that this thread makes inside the block; their other settings stay as they are."""
+    """Defer loading the system's authorities for the TLS contexts that this thread creates inside the block.
+
+    Their other settings are unchanged.
+    """
     thread = threading.current_thread()
 
     def defer(context: ssl.SSLContext) -> None:

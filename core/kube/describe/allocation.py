@@ -21,7 +21,7 @@ class _Pod(Part, frozen=True):
 
 
 async def allocation(cluster: Cluster, node: Object) -> list[str]:
-    """The sections about the node's pods that have not finished."""
+    """The sections "Allocated resources" and "Pods" of a node's description, for its pods that have not finished."""
     selector = f"spec.nodeName={node['metadata']['name']},status.phase!=Succeeded,status.phase!=Failed"
     try:
         pods = await cluster.list(paths.pods(None), _Pod, fields=selector)
@@ -36,7 +36,10 @@ async def allocation(cluster: Cluster, node: Object) -> list[str]:
 
 
 def reserved_amount(spec: Object, resource: str, bound: str) -> float:
-    """What a pod needs at its peak (k8s.io/component-helpers/resource/helpers.go: PodRequests, PodLimits)."""
+    """A pod's effective request or limit for a resource, which is its peak need.
+
+    Source: k8s.io/component-helpers/resource/helpers.go, PodRequests and PodLimits.
+    """
     path = ("resources", bound, resource)
     sidecars = peak = 0.0
     for container in spec.get("initContainers") or ():

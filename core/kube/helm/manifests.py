@@ -43,12 +43,12 @@ def identity(manifest: Mapping[str, Any]) -> Identity:
 
 
 def value_secrets(*releases: Release, also: Iterable[str] = ()) -> KnownSecrets:
-    """The secrets among the values of revisions, which a template may write anywhere; `also` are further ones."""
+    """The secrets in the values of these revisions, plus those in `also`. A template may write them anywhere."""
     return KnownSecrets([*distinctive_secrets([_all_values(release) for release in releases]), *also])
 
 
 def distinctive_secrets(values: object) -> list[str | bytes]:
-    """The secrets among values, but no short word such as "postgres": it is in the names of objects and images, too."""
+    """The secrets among values, except short words such as "postgres", which also occur in object and image names."""
     return [secret for secret in secrets_in(values) if not (secret.isalpha() and secret.islower() and len(secret) < 12)]
 
 
@@ -152,7 +152,10 @@ def _split(text: str) -> list[str]:
 
 
 def _documents(text: str) -> Iterator[Any]:
-    """Helm has accepted the text, so what a file of the user is refused for does not count here."""
+    """Parse a release's manifests.
+
+    Helm has already accepted them, so mistakes that a user's file would be refused for are ignored.
+    """
     try:
         yield from (tree.data for tree in read_published(text, object_scalar))
     except UnreadableYaml as error:

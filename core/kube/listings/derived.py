@@ -46,7 +46,7 @@ class DerivedListing(Listing):
 
 
 class RelatedListing(DerivedListing):
-    """The objects with the owner and the names of the query, by which no server selects."""
+    """Lists the objects that match the query's owner and names, which no API server can select by."""
 
     def _watched_kinds(self) -> Sequence[Kind]:
         return (self.kind, REPLICA_SET) if self.query.through_replica_sets else (self.kind,)
@@ -62,7 +62,10 @@ class RelatedListing(DerivedListing):
 
     @property
     def _lacks_replica_sets(self) -> bool:
-        """A user who may not list them gets the pods of the selector, below the reason from their source."""
+        """Whether the ReplicaSets could not be listed.
+
+        A user who may not list them sees all pods that match the selector, below the error from that source.
+        """
         return any(source.kind is REPLICA_SET and not source.state.synced for source in self._sources)
 
 

@@ -47,7 +47,7 @@ class _SubjectRow(Part, frozen=True):
 
 
 class _PermissionRow(Part, frozen=True):
-    """What a binding allows on one resource; `verbs` is "" if its role cannot be found."""
+    """The verbs that a binding allows on one resource; `verbs` is "" if its role cannot be found."""
 
     metadata: Metadata
     verbs: str
@@ -89,7 +89,7 @@ class SubjectListing(_BindingListing):
 
 
 class PermissionListing(_BindingListing):
-    """What one user or group may do: a row for each binding and resource."""
+    """Lists the permissions of one user or group: a row for each binding and resource."""
 
     def __init__(self, query: TableQuery, open_cluster: ClusterOpener) -> None:
         kind, _, name = query.fields.partition("=")
@@ -113,7 +113,10 @@ class PermissionListing(_BindingListing):
 
 
 def _subjects(binding: _Binding) -> Iterator[Subject]:
-    """Whom a binding applies to (kubernetes/pkg/registry/rbac/validation/rule.go: appliesToUser)."""
+    """The users and groups that a binding applies to.
+
+    Source: kubernetes/pkg/registry/rbac/validation/rule.go, appliesToUser.
+    """
     for subject in binding.subjects or ():
         if subject.kind == "ServiceAccount":
             yield "User", f"{SERVICE_ACCOUNT_USER}{subject.namespace or binding.metadata.namespace}:{subject.name}"
@@ -142,7 +145,7 @@ def _permissions(binding: LiveRow, role: _Role | None, group: str) -> Iterator[L
 
 
 _COLUMNS = (
-    # What the subject itself was given comes before what everybody may do.
+    # The subject's own permissions come before those that it has through a group.
     replace(NAME, title="RESOURCE", sort=lambda live: (live.row.group, live.name.startswith("/"), live.name)),
     text("VERBS", lambda row: str(row.verbs or "role not found")),
     text("WHERE", lambda row: str(row.metadata.namespace or "everywhere")),

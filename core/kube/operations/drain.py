@@ -50,7 +50,7 @@ class NodePods:
         return tuple(pod for pod in self.losing if pod.metadata.annotations.digest is None)
 
     def without(self, uids: Collection[str]) -> NodePods:
-        """The same without those of the moved pods that have these uids."""
+        """A copy without the pods to be moved that have these uids."""
         spared = [pod for pod in self.moved if pod.metadata.uid in uids]
         moved, losing = (tuple(pod for pod in pods if pod not in spared) for pods in (self.moved, self.losing))
         return NodePods(moved, self.orphans, self.kept, losing)
@@ -141,7 +141,7 @@ async def evict_pods(
     forcing: str,
     grace: int | None = None,
 ) -> None:
-    """The evictions of a `drain`, for pods that the node no longer takes."""
+    """Evict pods as `drain` does, from a node that already accepts no new ones."""
     _report_pods(node_pods, node, report)
     leaving = (*node_pods.moved, *node_pods.orphans)
     if not leaving:

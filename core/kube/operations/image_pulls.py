@@ -1,6 +1,6 @@
-"""Has a node pull the images of pods before they come.
+"""Pre-pulls the images of pods on the node that they will move to.
 
-Its kubelet does that for a pod that never starts, so the pull has the same mirrors and logins as the real one.
+The node's kubelet pulls them for a pod that never starts, so it uses the same mirrors and logins as for the real pod.
 """
 
 from __future__ import annotations
@@ -29,11 +29,11 @@ _RESTRICTED = {
     "capabilities": {"drop": ["ALL"]},
     "seccompProfile": {"type": "RuntimeDefault"},
 }
-"""What the strictest level admits (kubernetes.io, "Pod Security Standards")."""
+"""A security context that the strictest level admits (kubernetes.io, "Pod Security Standards")."""
 
 
 async def pull_images(cluster: Cluster, node: str, pods: Sequence[Object], report: Report) -> None:
-    """What cannot be pulled is a warning: the pods themselves will say why."""
+    """Pull the pods' images on a node. A failed pull is only a warning, since the pods themselves will report why."""
     by_namespace: dict[str, list[Object]] = {}
     for pod in pods:
         by_namespace.setdefault(pod["metadata"]["namespace"], []).append(pod)
@@ -42,7 +42,10 @@ async def pull_images(cluster: Cluster, node: str, pods: Sequence[Object], repor
 
 
 def pulling_pod(node: str, pods: Sequence[Object]) -> Object:
-    """A pod with the images of these, which share a namespace; it is deleted with the first of them at the latest."""
+    """A pod that pulls the images of these pods, which share a namespace.
+
+    The first of them owns it, so it is deleted with that pod at the latest.
+    """
     first, specs = pods[0]["metadata"], [pod["spec"] for pod in pods]
     images = {each["image"] for spec in specs for each in (*spec["containers"], *spec.get("initContainers", ()))}
     logins = {secret["name"] for spec in specs for secret in spec.get("imagePullSecrets", ())}
@@ -61,7 +64,7 @@ def pulling_pod(node: str, pods: Sequence[Object]) -> Object:
 
 
 def _container(number: int, image: str) -> Object:
-    """No image has this command, so nothing of it runs."""
+    """A container that only pulls its image. Its command exists in no image, so nothing from the image runs."""
     fields = {"command": ["/gondolier-only-pulls"], "imagePullPolicy": "IfNotPresent", "securityContext": _RESTRICTED}
     return {"name": f"image-{number}", "image": image, **fields}
 
@@ -84,7 +87,7 @@ async def _pull(cluster: Cluster, manifest: Object, report: Report) -> None:
 
 
 async def _problem(cluster: Cluster, path: str) -> str:
-    """Wait until no container waits for its image; returns why one has not got it."""
+    """Wait until no container waits for its image; returns why a pull has failed, or ""."""
     pauses = Backoff(maximum=1)
     with suppress(TimeoutError):
         async with asyncio.timeout(PULL_SECONDS):

@@ -66,7 +66,10 @@ def _is_in_metadata(definition: ColumnDefinition) -> bool:
 
 
 def _holds_durations(definition: ColumnDefinition, rows: Iterable[LiveRow]) -> bool:
-    """Whether "5m" in this column means minutes, not thousandths: servers declare most durations as strings."""
+    """Whether a column holds durations, so that "5m" means minutes rather than thousandths.
+
+    Servers declare most durations as strings.
+    """
     cells = {_text(_cell(live, definition.name)) for live in rows}
     return (
         definition.type == "date"
@@ -91,7 +94,10 @@ def _column(definition: ColumnDefinition, timed: bool) -> Column:
         return _parsed(parse_duration if timed else parse_quantity, text(live, now).partition("/")[0].removesuffix("%"))
 
     def sort(live: LiveRow) -> SortKey:
-        """Amounts, then texts, then empty cells; ratios by what is missing, as in `columns.ratio`."""
+        """The sort key of a cell: amounts, then texts, then empty cells.
+
+        Ratios sort by their shortfall, as in `columns.ratio`.
+        """
         cell = text(live, 0)
         ratio = _RATIO.fullmatch(cell)
         number = int(ratio[1]) - int(ratio[2]) if ratio else amount(live, 0)

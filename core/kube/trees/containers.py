@@ -43,7 +43,7 @@ class DetailedPodRow(PodRow, frozen=True):
 
 
 def reserved_by(line: LiveRow, resource: Resource, bound: Bound) -> float:
-    """The request or the limit in the line of a container or a pod; 0 if it has none."""
+    """The request or limit of the container or pod in a row; 0 if it has none."""
     if (container := _container(line)) is not None:
         return parse_quantity(getattr(getattr(container.resources, bound), resource) or "0")
     return reserved.of_pod(line, resource, bound) if isinstance(line.row, PodRow) else 0

@@ -1,4 +1,4 @@
-"""One level of the trees as a table: the workloads at their tops, or the containers at their ends."""
+"""Tables of a single level of the workload trees: the top-level workloads, or the containers."""
 
 from __future__ import annotations
 
@@ -40,13 +40,13 @@ class ContainerListing(DerivedListing):
         return (line for lines in self._lines.values() for line in lines)
 
     def _lines_of(self, pod: LiveRow) -> Sequence[LiveRow]:
-        """Of thousands of pods, only those that changed get new lines."""
+        """The container rows of a pod, reused while the pod is unchanged, as there may be thousands of pods."""
         known = self._lines.get(pod.key)
         return known if known and known[0].row is pod.row else tuple(container_lines(pod))
 
 
 class WorkloadListing(DerivedListing):
-    """The workloads of all kinds that no other one owns."""
+    """Lists the workloads of all kinds that no other workload owns."""
 
     def __init__(self, query: TableQuery, open_cluster: ClusterOpener) -> None:
         super().__init__(query, derived.WORKLOADS, open_cluster)

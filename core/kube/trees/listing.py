@@ -180,7 +180,7 @@ _COLUMNS = (
 
 
 def containers_shape(*, one_pod: bool) -> TableShape:
-    """The table that has only a tree's lines of containers."""
+    """The shape of the table that lists only containers."""
     pod = () if one_pod else (text("POD", lambda row: str(row.metadata.name)),)
     columns = (*_IDENTITY, *pod, _STATUS, containers.RESTARTS, _AGE, *containers.SETTINGS, containers.IMAGE)
     return TableShape(CONTAINERS, columns, _health, containers.reserved_by)

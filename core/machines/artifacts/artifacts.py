@@ -24,7 +24,10 @@ from core.support.file_lock import lock_file
 MIRROR_VARIABLE = "GONDOLIER_MIRROR"
 
 _GITHUB_API = "https://api.github.com/"
-"""It answers 403 or 429 after 60 anonymous calls in an hour (docs.github.com, "Rate limits for the REST API")."""
+"""GitHub's API, which answers 403 or 429 after 60 anonymous calls in an hour.
+
+Source: docs.github.com, "Rate limits for the REST API".
+"""
 
 _OTHER_SOURCES = "check this computer's connection or HTTPS_PROXY, or set GONDOLIER_MIRROR to a mirror that has it"
 
@@ -230,7 +233,7 @@ class Artifacts:
         return await self._add_to_cache(part, release, str(bundle.path))
 
     async def _add_to_cache(self, part: Path, release: Release, url: str, sha256: str = "") -> Entry:
-        """Move a verified file into the cache; it is not read again for a checksum that is known."""
+        """Move a verified file into the cache. Its checksum is computed only if `sha256` is not given."""
         digest = sha256 or await asyncio.to_thread(file_digest, part)
         members = await asyncio.to_thread(unpack, self.cache, release, part, digest)
         entry = Entry(digest, part.stat().st_size, url, members)

@@ -42,7 +42,7 @@ _BOOT_FILES = (SYSCTL_FILE, MODULES_FILE)
 
 
 async def compare(connection: Connection, declared: Declared) -> Comparison:
-    """Look at the machine. Raises `Refusal` if its record is damaged."""
+    """Compare the machine with its declared settings. Raises `Refusal` if its record is damaged."""
     record = parse_record(connection.name, await connection.read(RECORD))
     return Comparison(declared, record, await gather(connection, needed_facts(declared, record)))
 
@@ -62,7 +62,10 @@ async def apply_settings(
 
 
 class _Applier:
-    """One attempt. The record gains an entry before the change, and loses it after the change is undone."""
+    """One attempt to apply a machine's settings.
+
+    An entry is added to the record before each change, and removed after the change is undone.
+    """
 
     def __init__(self, connection: Connection, comparison: Comparison, report: Report) -> None:
         self._connection, self._now, self._report = connection, comparison, report
@@ -70,7 +73,10 @@ class _Applier:
         self._settings, self._files = comparison.declared.settings, comparison.declared.files
 
     async def apply(self, bundle: Bundle | None) -> None:
-        """Files may belong to a package's user, modules have options in files, and sysctls come with modules."""
+        """Apply the settings in the order of their dependencies.
+
+        Files may belong to a package's user, modules have options in files, and sysctls come with modules.
+        """
         await self._record_units_and_modules()
         await self._undo_units()
         await self._change_files(lambda path: path.startswith(_READ_BY_APT))
@@ -84,7 +90,10 @@ class _Applier:
         await self._finish()
 
     async def _record_units_and_modules(self) -> None:
-        """Before the packages, which start their units by themselves."""
+        """Record the former state of the declared units and modules.
+
+        This comes before the packages are installed, because they start their units by themselves.
+        """
         for name in self._settings.units:
             fact = self._now.unit(name)
             former = UnitRecord(not needs_enabling(Unit(name), fact), fact.active not in ("inactive", "failed"))
@@ -143,7 +152,7 @@ class _Applier:
             if present[path].kind not in ("file", "link"):
                 raise Refusal(f"{path} exists, and is no file", where=self._connection.name, fix="choose another path")
         if existing := [path for path in new if path in present]:
-            # It makes the private folder, and tells the next run that there is one.
+            # Writing the record creates the private folder, and tells the next run that the folder exists.
             await write_record(self._connection, self._record)
             await self._run_script(f"copy {path} {original_of(path)}" for path in existing)
         self._record.folders |= folders_of(new) - present.keys()
@@ -158,7 +167,7 @@ class _Applier:
         await self._save()
 
     async def _announce(self, paths: Sequence[str]) -> None:
-        """Record that these files are about to change, and what that calls for."""
+        """Record that these files are about to change, and the restarts and reload that this requires."""
         self._record.restarts = self._now.restarts(paths)
         self._record.reload |= any(map(_READ_BY_SYSTEMD.match, paths))
         for path in paths:
@@ -206,7 +215,7 @@ class _Applier:
         named = {name for entry in self._files.values() for name in entry.readers} - {*self._settings.units}
         restarts = {name for name in self._now.restarts(()) if self._now.unit(name).load != "not-found"}
         for name in sorted(restarts - named - {*self._settings.units}):
-            # No change of the document could mend it, so it must not fail every deployment.
+            # No change to the document could fix this unit, so its failure must not fail every deployment.
             with self._or_warning("its files are as they were before"):
                 await self._restart(name)
         for name in sorted(restarts & named):
@@ -255,7 +264,7 @@ class _Applier:
         except Transient:
             raise
         except Trouble as trouble:
-            # Further lines are a journal's, which may quote a secret that is no longer declared.
+            # Cut off the journal's lines, which may quote a secret that is no longer declared.
             reason = trouble.what.partition(". Its last journal lines")[0]
             self._report(f"{self._connection.name}: {reason}; {consequence}", "warning")
 

@@ -19,7 +19,10 @@ _NETWORK_MODULES = (
     *("br_netfilter", "bridge", "overlay", "veth", "vxlan", "geneve", "ipip", "wireguard", "dummy", "bonding"),
     *("8021q", "macvlan", "ipvlan", "nf", "xt_", "ip_", "ip6", "iptable_"),
 )
-"""The beginnings of modules that the kernel may count as unused, and would remove with their devices and rules."""
+"""Name prefixes of the modules that are never unloaded.
+
+The kernel may count them as unused, and would remove their devices and rules with them.
+"""
 
 
 def folders_of(paths: Iterable[str]) -> set[str]:
@@ -27,7 +30,7 @@ def folders_of(paths: Iterable[str]) -> set[str]:
 
 
 def needed_facts(declared: Declared, record: Record) -> DesiredState:
-    """A state that mentions all that a `Comparison` looks at."""
+    """A desired state that names everything a `Comparison` needs facts about."""
     settings = declared.settings
     readers = [name for entry in declared.files.values() for name in entry.readers]
     readers += [name for entry in record.files.values() for name in entry.readers]
@@ -43,7 +46,7 @@ def needed_facts(declared: Declared, record: Record) -> DesiredState:
 
 @dataclass(frozen=True, slots=True)
 class Comparison:
-    """What a machine should have, had before, and has."""
+    """A machine's declared settings, the record of its former ones, and its current facts."""
 
     declared: Declared
     record: Record
@@ -58,7 +61,10 @@ class Comparison:
 
     @property
     def files_to_write(self) -> list[str]:
-        """A file from a new source is always written, so that no plan confirms a guess of what the machine has."""
+        """The declared files that differ on the machine or have a new source.
+
+        A new source is always written, so that a plan cannot be used to confirm a guess of a file's content.
+        """
         sources = {path: entry.source for path, entry in self.record.files.items()}
         return [
             path
@@ -83,7 +89,10 @@ class Comparison:
 
     @property
     def sysctls_to_set(self) -> dict[str, str]:
-        """A new one is always set, as a new file is always written."""
+        """The declared sysctls that differ on the machine or are newly declared.
+
+        Like new files, new ones are always set.
+        """
         pairs = self.declared.settings.sysctls.items()
         return {key: value for key, value in pairs if key not in self.record.sysctls or self._sysctl(key) != value}
 
@@ -94,7 +103,7 @@ class Comparison:
 
     @property
     def leaving_units(self) -> list[Unit]:
-        """Each as it was before."""
+        """The units that are no longer declared, each in the state that it had before."""
         pairs = ((name, was) for name, was in self.record.units.items() if name not in self.declared.settings.units)
         return [Unit(name, enabled=was.enabled, running=was.running) for name, was in pairs]
 
@@ -107,19 +116,25 @@ class Comparison:
         return [unit.name for unit in self.leaving_units if needs_disabling(unit, self.unit(unit.name))]
 
     def restarts(self, paths: Iterable[str]) -> set[str]:
-        """The units to restart once these files have changed; one that has failed may have done so for a file."""
+        """The units to restart once these files have changed.
+
+        Failed units count too, as a file may have caused the failure.
+        """
         entries = (self.declared.files.get(path) or self.record.files[path] for path in paths)
         readers = {name for entry in entries for name in entry.readers} | self.record.restarts
         return {*filter(self._is_started, readers)} - {unit.name for unit in self.leaving_units if not unit.running}
 
     def unit_changes(self, restarts: set[str]) -> Iterator[Change]:
-        """These restarts, and what the other declared units need."""
+        """The changes to units: these restarts, and whatever the other declared units need."""
         yield from (Change("restart", f"unit {name}") for name in sorted(restarts))
         others = (Unit(name) for name in self.declared.settings.units if name not in restarts)
         yield from filter(None, (unit_change(unit, self.facts, ()) for unit in others))
 
     def changes(self, *, shows_own: bool) -> list[Change]:
-        """All differences; without `shows_own`, they say nothing of files and sysctls that no document has changed."""
+        """All differences between the machine and its declared settings.
+
+        Without `shows_own`, they reveal nothing about files and sysctls that no document has changed.
+        """
         sysctls = self.sysctls_to_restore | self.sysctls_to_set
         changes = [
             *(Change("stop", f"unit {name}") for name in self.units_to_stop),
@@ -174,7 +189,10 @@ class Comparison:
         return next(iter(file_change(file, self.facts)), Change("update", created.subject))
 
     def _may_show(self, path: str, shows_own: bool) -> bool:
-        """Whoever may plan can name any path, and must not get to read it that way."""
+        """Whether a plan may show the current content of a file.
+
+        Anybody who may plan can name any path, and must not be able to read the file that way.
+        """
         fact, source = self.facts.paths[path], self.record.files[path].source if path in self.record.files else PUBLIC
         is_as_written = fact.kind == "file" and source == PUBLIC + fact.sha256
         return is_as_written or (shows_own and source.startswith(PUBLIC) and bool(fact.mode & 0o004))

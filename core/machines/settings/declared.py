@@ -17,7 +17,7 @@ SYSCTL_FILE = "/etc/sysctl.d/zz-gondolier-settings.conf"
 MODULES_FILE = "/etc/modules-load.d/gondolier-settings.conf"
 
 PUBLIC = "sha256:"
-"""How the source of a file begins whose content everybody may see; no digest of a secret is ever recorded."""
+"""The prefix of a file's source if everybody may see its content. No digest of a secret is ever recorded."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,14 +31,14 @@ class DeclaredFile:
 
 @dataclass(frozen=True, slots=True)
 class Declared:
-    """The `files` include those that apply sysctls and modules at boot."""
+    """A machine's settings with the content of its `files`, including those that apply sysctls and modules at boot."""
 
     settings: MachineSettings = field(default_factory=MachineSettings)
     files: Mapping[str, DeclaredFile] = field(default_factory=dict)
 
     @classmethod
     def of(cls, settings: MachineSettings) -> Declared:
-        """Raises `Refusal` if a secret cannot be read."""
+        """Resolve the content of the settings' files. Raises `Refusal` if a secret cannot be read."""
         files = {path: _declared(file, settings.readers(file)) for path, file in settings.files.items()}
         files |= _boot_file(SYSCTL_FILE, (f"{key} = {value}" for key, value in settings.sysctls.items()))
         return cls(settings, files | _boot_file(MODULES_FILE, settings.modules))

@@ -1,4 +1,4 @@
-"""The record on a machine of what it had before its settings; each entry is written before the change."""
+"""The record, kept on a machine, of its state before its settings. Each entry is written before the change."""
 
 from __future__ import annotations
 
@@ -17,7 +17,11 @@ RECORD = f"{FOLDER}/record.json"
 
 
 class FileRecord(msgspec.Struct, frozen=True):
-    """`source` says what was written, and is "" while that is uncertain; `readers` restart when the file goes."""
+    """The record of one declared file.
+
+    `source` identifies the written content, and is "" while that is uncertain; `readers` are the units to restart when
+    the file is removed.
+    """
 
     existed: bool
     source: str = ""
@@ -25,16 +29,17 @@ class FileRecord(msgspec.Struct, frozen=True):
 
 
 class UnitRecord(msgspec.Struct, frozen=True):
-    """What a unit was before."""
+    """A unit's state before it was declared."""
 
     enabled: bool
     running: bool
 
 
 class Record(msgspec.Struct, omit_defaults=True):
-    """Former values of `sysctls`, whether `modules` were loaded, and the `folders` that were made for files.
+    """The record of a machine's state before its settings.
 
-    `restarts` and systemd's `reload` are owed for files that have changed.
+    It has the former values of `sysctls`, whether `modules` were loaded, and the `folders` that were created for files.
+    `restarts` and systemd's `reload` are still pending for files that have changed.
     """
 
     files: dict[str, FileRecord] = {}
@@ -54,12 +59,12 @@ class Record(msgspec.Struct, omit_defaults=True):
 
 
 def original_of(path: str) -> str:
-    """Where a file waits while a declared one has its place."""
+    """The path at which the original of a file is kept while a declared file replaces it."""
     return f"{FOLDER}/{hashlib.sha256(path.encode()).hexdigest()[:16]}-{path.rpartition('/')[2]}"
 
 
 def parse_record(machine: str, text: bytes | None) -> Record:
-    """Raises `Refusal` if the record is damaged."""
+    """Parse a machine's record; None gives an empty one. Raises `Refusal` if the record is damaged."""
     try:
         return Record() if text is None else msgspec.json.decode(text, type=decodable(Record))
     except msgspec.DecodeError as error:

@@ -23,7 +23,7 @@ _DEFAULTS = {
     "UserKnownHostsFile": ("~/.ssh/known_hosts", "~/.ssh/known_hosts2"),
     "GlobalKnownHostsFile": ("/etc/ssh/ssh_known_hosts", "/etc/ssh/ssh_known_hosts2"),
 }
-"""As in ssh_config(5)."""
+"""The default values of options, as in ssh_config(5)."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,7 +37,10 @@ class SshHost:
 
 @dataclass(frozen=True, slots=True)
 class HostEntry:
-    """How ssh treats a host; `applies` if ~/.ssh/config affects the login, `known_as` is its name in `known_hosts`."""
+    """The settings that ssh uses for a host.
+
+    `applies` is true if ~/.ssh/config affects the login, and `known_as` is the host's name in `known_hosts`.
+    """
 
     host: SshHost
     applies: bool
@@ -58,7 +61,7 @@ def resolve_login(declared: SshLogin) -> SshHost:
 
 
 def host_entry(host: str, port: int | None, user: str | None) -> HostEntry:
-    """What `ssh HOST` would use; `port` and `user` take precedence if given.
+    """The settings that `ssh HOST` would use; `port` and `user` take precedence if given.
 
     Raises:
         Refusal: ~/.ssh/config cannot be read.
@@ -89,7 +92,7 @@ def _read(host: str, port: int | None, user: str | None, mtime: int) -> HostEntr
 
 
 def _expand_tokens(file: str, host: SshHost, typed: str, alias: str | None) -> str:
-    """asyncssh leaves them in `UserKnownHostsFile`; these are the usual ones of ssh_config(5), "Tokens"."""
+    """Expand the usual tokens of ssh_config(5), "Tokens", which asyncssh leaves in `UserKnownHostsFile`."""
     names = {"h": host.address, "k": alias or typed, "n": typed, "r": host.user}
     tokens = names | {"p": str(host.port), "d": str(expand_path("~")), "%": "%"}
     return re.sub("%(.)", lambda token: tokens.get(token[1], token[0]), file)

@@ -17,13 +17,16 @@ _DURATIONS = ("connecttimeout", "serveraliveinterval")
 
 
 def adapt_parser() -> None:
-    """asyncssh has no option for another parser, and reads the file again for each jump host."""
+    """Patch our parser of ~/.ssh/config into asyncssh.
+
+    asyncssh has no option for another parser, and reads the file again for each jump host.
+    """
     vars(config)["open"] = _open
     vars(connection)["SSHClientConfig"] = _ClientConfig
 
 
 def _open(path: Path) -> io.StringIO:
-    """The file without comments, in whatever encoding they are; lines keep their numbers."""
+    """Open a configuration file without its comments, which may be in any encoding. Line numbers are preserved."""
     lines = path.read_text(encoding="utf-8-sig", errors="surrogateescape").split("\n")
     return io.StringIO("\n".join(map(_normalized, lines)))
 
@@ -39,14 +42,20 @@ def _normalized(line: str) -> str:
 
 
 def _in_order(pattern: str) -> list[str]:
-    """The first value wins, and asyncssh would take included files in the directory's order."""
+    """The files that match an `Include` pattern, sorted by name.
+
+    The first value of an option wins, and asyncssh would read the files in the directory's order.
+    """
     files = Path("/").glob(str(Path("~/.ssh", Path(pattern).expanduser()).expanduser().relative_to("/")))
     return [glob.escape(file) for file in sorted(map(str, files))] or [pattern]
 
 
 class _ClientConfig(config.SSHClientConfig):
     def get(self, option: str, default: object = None) -> object:
-        """Key files that cannot be loaded are skipped; if none is left, the login's error names the first."""
+        """An option's value, without the key files that cannot be loaded.
+
+        If none can be loaded, all are kept, so that the login's error names the first.
+        """
         value = super().get(option, default)
         if option == "IdentityFile" and isinstance(value, list):
             return list(filter(self._is_loadable, value)) or value

@@ -238,11 +238,14 @@ class Connection:
         return self._second
 
     async def forward_socket(self, remote_path: str) -> Path:
-        """A private local socket that leads to one on the machine. Raises `Unreachable` if that does not respond."""
+        """A private local socket that is forwarded to a socket on the machine.
+
+        Raises `Unreachable` if that does not respond.
+        """
         return await self._forwards.socket(remote_path)
 
     async def forward_port(self, host: str, port: int) -> int:
-        """A loopback port that leads to one that the machine can reach. Raises as `forward_socket` does."""
+        """A loopback port that is forwarded to a port that the machine can reach. Raises as `forward_socket` does."""
         return await self._forwards.port(host, port)
 
     @asynccontextmanager

@@ -78,7 +78,7 @@ def login_refusal(machine: str, user: str, output: Completed) -> LoginRefused:
 
 
 def advised_user(text: str) -> str:
-    """The user that a cloud image names in place of root, or ""."""
+    """The user that a cloud image tells root to log in as, or ""."""
     return match[1] if (match := _ADVICE.search(text)) else ""
 
 

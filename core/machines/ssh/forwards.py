@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 class Forwards:
-    """The forwards of one connection; after that was lost, each is renewed with the same path or number."""
+    """The forwarded sockets and ports of one connection. After a reconnect, each keeps its path or port number."""
 
     def __init__(
         self,

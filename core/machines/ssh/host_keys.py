@@ -38,14 +38,20 @@ def known_keys(name: str, files: Sequence[str]) -> KnownKeys:
 
 
 def _normalized(line: str) -> str:
-    """Unlike ssh, asyncssh drops a key whose comment is not ASCII, and compares names case-sensitively."""
+    """A known_hosts line without its comment, and with host names in lower case unless they are hashed.
+
+    Unlike ssh, asyncssh drops a key whose comment is not ASCII, and compares names case-sensitively.
+    """
     words = line.split()
     *marker, names, algorithm, key = words[: 4 if line.lstrip().startswith("@") else 3]
     return " ".join([*marker, names if names.startswith("|") else names.lower(), algorithm, key])
 
 
 async def presented_key(access: Access, expected: Sequence[asyncssh.SSHKey], timeout: float) -> asyncssh.SSHKey:
-    """The host's key, if possible of an expected one's type; there is no login. Raises `Trouble` without an answer."""
+    """Fetch a host's key without logging in, preferring the types of the `expected` keys.
+
+    Raises `Trouble` if the host does not answer.
+    """
     without_keys = asyncssh.SSHClientConnectionOptions(config=None, client_keys=None, known_hosts=None)
     try:
         async with asyncio.timeout(timeout):

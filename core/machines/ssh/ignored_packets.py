@@ -11,9 +11,10 @@ _IGNORE = 2
 
 
 def omit_ignored_packets(link: asyncssh.SSHClientConnection) -> None:
-    """Omit them with a cipher in GCM mode; they protect those in CBC mode (RFC 4251, 9.3.1).
+    """Stop a connection from sending SSH_MSG_IGNORE packets if its cipher is in GCM mode.
 
-    asyncssh has no option for this, and sends them through the connection's undocumented `send_packet`.
+    The packets protect ciphers in CBC mode (RFC 4251, 9.3.1). asyncssh has no option for this, and sends them through
+    the connection's undocumented `send_packet`.
     """
     send = link.send_packet
 

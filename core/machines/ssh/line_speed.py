@@ -8,17 +8,20 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 
 _WINDOW = 1 << 21
-"""Bytes that a command takes at once on any line (`CHAN_SES_WINDOW_DEFAULT` in OpenSSH's channels.h)."""
+"""The bytes that a command accepts at once on any uplink (`CHAN_SES_WINDOW_DEFAULT` in OpenSSH's channels.h)."""
 
 _TRIAL, _TRUST = 2.0, 10.0
-"""Seconds in which a line must show that it is fast: for the first time, and again."""
+"""The seconds within which the uplink must prove that it is fast: at first, and again after each proof."""
 
 _RESPITE = 60.0
-"""Seconds without compression after it has turned out slower than the line."""
+"""The seconds without compression after compression has turned out slower than the uplink."""
 
 
 class LineSpeed:
-    """One good second proves a line fast, whereas a bad one may only mean that a processor was busy."""
+    """Decides from the progress of uploads whether the uplink is slow.
+
+    One good second proves it fast, whereas a bad one may only mean that a processor was busy.
+    """
 
     def __init__(self, clock: Callable[[], float] = time.monotonic) -> None:
         self.is_slow = False
@@ -28,7 +31,10 @@ class LineSpeed:
         self._best_rate = 0.0
 
     def measuring(self, chunks: Iterable[bytes], fast: float) -> Iterator[bytes]:
-        """An upload's chunks, each counted when the next one is asked for; `fast` is in bytes a second."""
+        """Yield an upload's chunks and measure their speed; `fast` is the threshold in bytes per second.
+
+        A chunk counts as sent when the next one is requested.
+        """
         sent, began = 0, self._clock()
         for chunk in chunks:
             yield chunk
@@ -39,7 +45,10 @@ class LineSpeed:
 
     @contextmanager
     def compressing(self, size: int) -> Iterator[None]:
-        """Time a compression: on an overloaded computer every line seems slow, but compression is slower still."""
+        """Time a compression, and stop compressing for a while if it is slower than the uplink.
+
+        On an overloaded computer every uplink seems slow, but compression is slower still.
+        """
         began = self._clock()
         yield
         now = self._clock()

@@ -71,6 +71,6 @@ def _jump_hosts(records: Sequence[MachineRecord], without_gateways: Collection[s
         {gateway.component for gateway in gateways if gateway.address},
     )
     control_planes = (record for record in records if record.role == "control-plane")
-    # A fixed address is no guess worth waiting for once a gateway is being created.
+    # Once a gateway is being created, a control plane that has only a fixed address is not worth trying.
     stand_ins = (record for record in control_planes if record.component not in (running if record.floating else begun))
     return [record for record in (*gateways, *stand_ins) if record.address]

@@ -1,4 +1,4 @@
-"""What the connections of a run share: the uplink, and what machines can get from each other."""
+"""The state that a run's connections share: the uplink, and the programs that machines can fetch from each other."""
 
 from __future__ import annotations
 
@@ -13,7 +13,10 @@ from core.machines.ssh.line_speed import LineSpeed
 from core.support.deadlines import awaiting_turn
 
 _UPLOADS = 2
-"""Uploads at a time: one fills the uplink while the other begins or ends, and more would delay what is needed first."""
+"""The number of concurrent uploads.
+
+One fills the uplink while the other begins or ends; more would delay the program that is needed first.
+"""
 
 
 @dataclass(eq=False, frozen=True, slots=True)
@@ -32,7 +35,10 @@ class UploadQueue:
 
     @asynccontextmanager
     async def turn(self, size: int, rank: int = 0) -> AsyncGenerator[Callable[[], None], None]:
-        """Use the uplink for this many bytes; the wait for it counts against no deadline. Yields an early release."""
+        """Wait for a turn to upload this many bytes, and yield a function that ends the turn early.
+
+        The wait counts against no deadline.
+        """
         upload = _Waiting(rank, size)
         self._uploads.append(upload)
         try:
@@ -49,12 +55,15 @@ class UploadQueue:
             self._admit()
 
     def describe_backlog(self) -> str:
-        """How much waits for the uplink, as the end of a sentence."""
+        """A clause for the end of a message that says how much data waits for the uplink, or ""."""
         size = sum(upload.size for upload in self._waiting())
         return f"; {size / 1e6:.0f} MB more wait for the line" if size else ""
 
     def _waiting(self) -> list[_Waiting]:
-        """Within a rank the largest go first: their checks on the machine then overlap with the others' uploads."""
+        """The waiting uploads, by rank and then largest first.
+
+        The checks of large files on their machines then overlap with the other uploads.
+        """
         waiting = (upload for upload in self._uploads if not upload.turn.is_set())
         return sorted(waiting, key=lambda upload: (upload.rank, -upload.size))
 

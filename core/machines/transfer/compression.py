@@ -23,11 +23,12 @@ _LEVEL = 6
 
 @functools.cache
 def break_even() -> float:
-    """The bytes a second of a line from which compression costs more than it saves.
+    """The uplink speed, in bytes per second, above which compression costs more time than it saves.
 
-    That is what a quarter of this computer's threads compress: a deployment has other work, and machines must unpack.
+    It is the rate at which a quarter of this computer's threads compress: a deployment has other work, and machines
+    must unpack.
     """
-    # Random digits take about as long as a program.
+    # Random digits take about as long to compress as a program does.
     sample, started = hashlib.shake_128().hexdigest(1 << 17).encode(), time.thread_time()
     gzip.compress(sample, _LEVEL)
     return len(sample) / max(time.thread_time() - started, 0.004) * _THREADS / 4

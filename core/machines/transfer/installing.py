@@ -29,8 +29,10 @@ _RANKS = {
     **dict.fromkeys(("kube-controller-manager", "kube-scheduler"), 5),
 }
 _OTHERS = 2
-"""The order of uploads. What has more to do after its arrival goes first: etcd's bootstrap, the runtime's pulls, the
-API server's start, the kubelet's copies and the pod network's start then overlap with the rest.
+"""The order of uploads.
+
+Programs with more work to do after their arrival go first: etcd's bootstrap, the runtime's pulls, the API server's
+start, the kubelet's copies and the pod network's start then overlap with the remaining uploads.
 """
 
 

@@ -1,4 +1,4 @@
-"""Sends a program over the uplink: as it is, until the line turns out to be slow, and then compressed."""
+"""Uploads a program: uncompressed at first, and compressed once the uplink turns out to be slow."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ UPLOAD_TIMEOUT = 200
 
 
 async def upload(connection: Connection, program: Program, cache: Path, rank: int) -> int:
-    """Upload a program when it is its rank's turn; returns the size of what has arrived."""
+    """Upload a program when its rank's turn comes; returns the size of the file that has arrived."""
     if await _send_while_fast(connection, program, rank):
         return program.size
     file = await _smallest(connection, cache, program, rank)
@@ -35,7 +35,10 @@ async def upload(connection: Connection, program: Program, cache: Path, rank: in
 
 
 async def _send_while_fast(connection: Connection, program: Program, rank: int) -> bool:
-    """Whether the program has arrived; the machine discards one that ends early."""
+    """Upload a program uncompressed for as long as the uplink is fast; returns whether all of it has arrived.
+
+    The machine discards an incomplete upload.
+    """
     speed = connection.shared.speed
     if speed.is_slow:
         return False
@@ -49,7 +52,10 @@ async def _send_while_fast(connection: Connection, program: Program, rank: int) 
 
 
 def _until_slow(chunks: Iterable[bytes], speed: LineSpeed) -> Iterator[bytes]:
-    """At least the first chunk, which announces the checksum."""
+    """Yield chunks until the uplink turns out to be slow.
+
+    The first chunk, which announces the checksum, is always sent.
+    """
     for chunk in chunks:
         yield chunk
         if speed.is_slow:
@@ -58,7 +64,7 @@ def _until_slow(chunks: Iterable[bytes], speed: LineSpeed) -> Iterator[bytes]:
 
 async def _smallest(connection: Connection, cache: Path, program: Program, rank: int) -> Path:
     try:
-        # One after another, so that the uplink starts early, and with what is needed first.
+        # Compress one program after another, so that the uplink starts early, with the program that is needed first.
         async with connection.shared.compression.turn(program.size, rank):
             if not connection.shared.speed.is_slow:
                 return program.local

@@ -133,7 +133,8 @@ class InventoryCloud:
             self._architectures[spec.name] = facts.arch
             await _own_address(host, spec, facts)
         except Unreachable:
-            # It may be booting, and `create` waits longer; but not for a host that was dead, or a mere stand-in.
+            # The host may be booting, and `create` waits longer, but not for a host that was dead or for a mere
+            # stand-in.
             is_hopeless = ("fenced", host.name) in spec.options or "stand_in" in dict(spec.options)
             fix = "switch it on, or declare another host"
             return Refusal("it does not answer", where=host.name, fix=fix) if is_hopeless else None

@@ -284,9 +284,9 @@ class OpenStackCloud:
     async def _wrong_groups(
         self, specs: Sequence[MachineSpec], resources: MachineResources, *, closing: bool = False
     ) -> list[tuple[str, Port, tuple[str, ...]]]:
-        """Machines whose ports are in the wrong groups, with the ports and the right groups.
+        """The machines whose ports are in the wrong security groups, each with its port and the right groups.
 
-        The groups of former roles are wrong only when `closing`, and then no others are.
+        With `closing`, only the groups of former roles count as wrong; without it, those are the only ones that do not.
         """
         infrastructure = await self._infrastructure.current()
         pairs = [(spec, resources.port(self._marks.port_name(spec.name))) for spec in specs]

@@ -91,7 +91,10 @@ class SimulatedCloud:
         report("simulated machines and faults removed")
 
     def socket_url(self, url: str) -> str:
-        """A machine's own port of the shared address; a URL that the document declares stays as it is."""
+        """For a machine's API server, the URL with that machine's own port at the shared address.
+
+        A URL that the document declares is unchanged.
+        """
         is_of_a_machine = url.startswith("https://127.") and url.endswith(f":{API_PORT}")
         return socket_url(url) if is_of_a_machine else url
 

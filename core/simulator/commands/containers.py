@@ -71,7 +71,10 @@ async def crictl(call: Call) -> int:
 
 @script(r"# Ends the sandboxes in the pod network whose ids are not on standard input")
 async def end_sandboxes(call: Call, text: str) -> int:
-    """Finds none: simulated pods have no sandboxes, and their addresses are not in Calico's datastore."""
+    """The script that ends pod sandboxes, which does nothing here.
+
+    Simulated pods have no sandboxes, and their addresses are not in Calico's datastore.
+    """
     return 0
 
 

@@ -47,7 +47,7 @@ async def rmmod(call: Call) -> int:
 
 @command("kube-proxy")
 async def kube_proxy(call: Call) -> int:
-    """`kube-proxy --cleanup`: the route to Services stays, as it is also that of kube-proxy's replacement."""
+    """Accepts `kube-proxy --cleanup`. The route to Services stays, because kube-proxy's replacement uses it too."""
     if call.arguments != ("--cleanup",):
         call.err(f"gondolier simulator: unknown command: {' '.join(call.argv)}\n")
         return 127
@@ -69,7 +69,7 @@ async def ip(call: Call) -> int:
 
 @command("nft")
 async def nft(call: Call) -> int:
-    """Deletes the gateway's table, whose simulated rules have ended with the agent."""
+    """Accepts the deletion of the gateway's table, whose simulated rules have already ended with the agent."""
     if call.arguments != ("add table inet gondolier_gateway; delete table inet gondolier_gateway",):
         call.err(f"gondolier simulator: unknown command: {' '.join(call.argv)}\n")
         return 127

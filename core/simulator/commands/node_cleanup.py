@@ -32,7 +32,7 @@ _MATCHED_PATHS = (
         for unit in ("system.slice", "etcd.service", "kube-apiserver.service")
     ),
 )
-"""What the script finds by age or by a pattern."""
+"""The paths that the real script finds by their age or by a pattern."""
 
 _OF_DOCKER_NODES = (
     "/etc/systemd/system/docker.service.d/gondolier-forwarding.conf", "/usr/local/bin/ctr",

@@ -58,7 +58,7 @@ class Objects:
         self.encryption_keys: dict[Key, EncryptionKey] = {}
         """The encryption key with which each Secret was last written."""
         self.tolerated_seconds: Mapping[str, int] = {}
-        """By taint, the API servers' default for new pods."""
+        """The API servers' default toleration of new pods, in seconds by taint."""
 
     def load(self, items: Iterable[tuple[str, bytes]]) -> None:
         """Restore what `journal` received; must be called before anything else."""

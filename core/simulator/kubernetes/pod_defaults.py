@@ -82,7 +82,7 @@ def _request_limits(spec: Object) -> None:
 
 
 def with_tolerations(pod: Object, seconds: Mapping[str, int]) -> Object:
-    """The pod, which stays on a node that is not ready or unreachable for these seconds, by taint."""
+    """The pod with tolerations for a node that is not ready or unreachable; `seconds` has their duration by taint."""
     spec = dict(pod.get("spec") or {})
     spec["tolerations"] = list(spec.get("tolerations") or ())
     _add_tolerations(spec, seconds)

@@ -41,7 +41,7 @@ async def calicoctl(
 
 
 def _configured(machine: Machine) -> Access | None:
-    """The default configuration file, which takes precedence over variables."""
+    """The etcd access from the default configuration file, if it exists. The file takes precedence over variables."""
     document = yaml.safe_load(machine.files.read("/etc/calico/calicoctl.cfg") or b"")
     names = ("etcdEndpoints", "etcdCACertFile", "etcdCertFile", "etcdKeyFile")
     return Access(*(document["spec"].get(name, "") for name in names)) if document else None

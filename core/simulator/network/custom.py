@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from core.simulator.machine.machine import Machine
 
 MARK = "/etc/kubernetes/network/custom"
-"""Has the range of all pods."""
+"""The file that marks a custom network, and contains the address range of all pods."""
 
 CONFLIST = "/etc/cni/net.d/05-own.conflist"
 

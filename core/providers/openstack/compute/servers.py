@@ -69,7 +69,10 @@ _STATUS_CHANGE_TIMEOUT = 60.0
 """Seconds in which a server's status should change after a call."""
 
 _COLOURS = re.compile(r"\x1b?\[\d[\d;:]*m")
-"""Nova removes only the escape character of these (nova/api/openstack/compute/console_output.py)."""
+"""Colour escape sequences, of which Nova removes only the escape character.
+
+Source: nova/api/openstack/compute/console_output.py.
+"""
 
 CreateServer = Callable[[int], Awaitable[Server]]
 
@@ -155,7 +158,10 @@ class Servers:
         )
 
     async def restart(self, machine: str, server: Server, report: Report) -> None:
-        """A hard reboot is like a power cycle (docs.openstack.org, Compute API guide, "Server Concepts")."""
+        """Hard-reboot an active server, or recover one in any other state.
+
+        A hard reboot is like a power cycle (docs.openstack.org, Compute API guide, "Server Concepts").
+        """
         require_reachable([server])
         if server.status != "ACTIVE":
             await self._recover(machine, server, report)

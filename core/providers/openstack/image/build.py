@@ -46,7 +46,7 @@ async def bake(artifacts: Artifacts, target: Path, minors: Sequence[str], arch: 
 def releases(artifacts: Artifacts, minor: str) -> list[tuple[str, str]]:
     """The artifacts that nodes of a Kubernetes minor may need, with their versions.
 
-    Nodes with Docker get cri-dockerd in their deployment, as they get the engine; so it is with `acme` and lego.
+    cri-dockerd and lego are left out: a deployment installs the first with Docker's engine, and the second with `acme`.
     """
     candidates = artifacts.table.artifacts(artifacts.versions(minor))
     return [(name, version) for name, version in candidates if name not in ("cri-dockerd", "lego")]

@@ -22,7 +22,10 @@ from core.providers.openstack.objects.names import Marks
 from core.providers.openstack.objects.records import MachineResources, Port
 
 _PREFIX = "gateways."
-"""With the address, this stands for a machine in names and tags; no machine's name has a dot."""
+"""Followed by a shared address, this prefix replaces a machine's name in names and tags.
+
+No machine's name has a dot, so they cannot collide.
+"""
 
 
 def shared_address(spec: MachineSpec) -> str:
@@ -74,7 +77,10 @@ class SharedAddresses:
     async def ensure(
         self, specs: Sequence[MachineSpec], location: PortLocation, resources: MachineResources, report: Report
     ) -> None:
-        """Apply these changes; a former address goes only once the new one is there."""
+        """Create, correct and release the shared addresses.
+
+        A former address is released only once the new one exists.
+        """
         for address, spec in _reservations(specs).items():
             reserving = await self.ports.ensure(PortSpec(spec.name, location, (), address), resources, report)
             await self.floating.correct((spec, reserving), resources, report)
@@ -91,7 +97,10 @@ class SharedAddresses:
             await self.ports.set_allowed(port, address, allowed=True)
 
     async def _release(self, address: str, reserving: Port, resources: MachineResources) -> None:
-        """Its port goes last, since it shows that something is left."""
+        """Release a shared address.
+
+        Its reserving port is deleted last, since that port shows that something is left.
+        """
         for port in resources.ports:
             await self.ports.set_allowed(port, address, allowed=False)
         for floating in floating_addresses(resources, _PREFIX + address, reserving):
