@@ -15,7 +15,7 @@ Path = tuple[str | int, ...]
 Item = TypeVar("Item")
 
 Role = Literal["manifests", "chart", "values"]
-"""What a document takes the content of a path for."""
+"""The purpose for which a document uses the content of a path."""
 
 
 class Declared(BaseModel):
@@ -28,25 +28,34 @@ class Declared(BaseModel):
 
 
 class BaseComponent(Declared):
-    """What every kind of component answers from the document alone; `core.environment.kinds` has the rest."""
+    """The base class of components, with the queries that the document alone answers.
+
+    The remaining behaviour of each kind is in `core.environment.kinds`.
+    """
 
     IN_CLUSTER: ClassVar[bool] = False
-    """Whether it is objects in a cluster, and has the field `cluster`; otherwise it has machines."""
+    """Whether the component consists of objects in a cluster, and has the field `cluster`.
+
+    Otherwise it has machines.
+    """
 
     if TYPE_CHECKING:
-        # A field of this class would come before `kind` in written documents.
+        # Not a real field: a field of this class would come before `kind` in written documents.
         name: str
 
     def data(self) -> dict[str, Any]:
-        """The fields in another program's format, as it reads them; their secrets are hidden by name and form."""
+        """The fields that hold data in another program's format, as that program reads them.
+
+        Secrets in them are recognized and hidden by their name and form.
+        """
         return {}
 
     def references(self) -> Iterator[tuple[Path, dict[str, Any]]]:
-        """The references to secrets in its `data`; all others are fields of its models."""
+        """The references to secrets in the component's `data`. All other references are fields of its models."""
         return iter(())
 
     def named_paths(self) -> Iterator[tuple[Path, str, Role]]:
-        """The paths whose content is stored with the document, each after its field."""
+        """The file paths whose content is stored with the document, each as (field, path, role)."""
         return iter(())
 
 

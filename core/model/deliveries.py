@@ -1,4 +1,4 @@
-"""The secrets that a mere plan of a document sends, and who gets them.
+"""Lists the secrets that merely planning a document sends, and their recipients.
 
 A plan pulls no image, and neither the key of an SSH login nor its passphrase leaves the computer.
 """
@@ -16,7 +16,7 @@ from core.model.schema.secret import SecretReference
 
 @dataclass(frozen=True, slots=True)
 class Delivery:
-    """A secret, "file:PATH" or "env:VARIABLE", with what identifies its recipient; `field` refers to it."""
+    """A secret, "file:PATH" or "env:VARIABLE", and its recipient; `field` is where the document refers to it."""
 
     secret: str
     recipient: str
@@ -24,7 +24,7 @@ class Delivery:
 
 
 def deliveries(document: Declaration) -> Iterator[Delivery]:
-    """The passwords for `sudo`, and those for the sources of charts."""
+    """The deliveries of a plan: the passwords for `sudo` and for the sources of charts."""
     for path, login in document.provider.logins.items():
         if login.sudo_secret:
             # An address may change: only the machine with this key can answer there.

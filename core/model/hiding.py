@@ -17,11 +17,17 @@ from core.support.redact.objects import hide_arguments, hide_secrets
 M = TypeVar("M", bound=BaseModel)
 
 WITHHELD = "[hidden:by-the-server]"
-"""Unlike the usual placeholder, it is in no real document; without a blank, it is never folded."""
+"""The placeholder for a secret that the server withholds.
+
+Unlike the usual placeholder, it occurs in no real document, and it has no space at which it could be folded.
+"""
 
 
 def without_secrets(model: M) -> M:
-    """An equal model if it has none. Only mappings, lists and files can hold anything: other texts have patterns."""
+    """A copy of the model with its secrets hidden, which equals the model if it has none.
+
+    Only mappings, lists and files are searched: all other texts must match patterns.
+    """
     if isinstance(model, MachineFile) and model.content and model.is_secret:
         return model.model_copy(update={"content": WITHHELD})
     fields = {name: value for name, value in model if isinstance(value, BaseModel | dict | tuple)}
@@ -34,7 +40,7 @@ def without_secrets(model: M) -> M:
 
 
 def placeholder_problems(text: str, file: str) -> list[Problem]:
-    """A deployment would put the placeholder in the place of the secret."""
+    """A problem for each line that contains `WITHHELD`, which a deployment would use instead of the secret."""
     actual, allowed = "a placeholder for a secret that you may not read", "the secret, or a reference to it"
     lines = enumerate(text.splitlines(), 1) if WITHHELD in text else ()
     return [Problem(file, number, "document", actual, allowed) for number, line in lines if WITHHELD in line]
@@ -42,7 +48,7 @@ def placeholder_problems(text: str, file: str) -> list[Problem]:
 
 def _hidden(model: BaseModel, name: str, value: Any) -> Any:
     if isinstance(model, Application) and name in ("entrypoint", "command"):
-        # Together: an option may end the one, and its value begin the other.
+        # Check both together: an option may end the entry point, and its value begin the command.
         variables = {key: text for key, text in model.env.items() if isinstance(text, str)}
         words, split = hide_arguments((*model.entrypoint, *model.command), variables), len(model.entrypoint)
         return words[:split] if name == "entrypoint" else words[split:]
@@ -50,7 +56,7 @@ def _hidden(model: BaseModel, name: str, value: Any) -> Any:
 
 
 def _merged(value: Any, hidden: Any) -> Any:
-    """The hidden value, but with the parts that only say where a secret is."""
+    """The hidden version of a value, but with its references to secrets kept, as they only say where a secret is."""
     if isinstance(value, BaseModel):
         return without_secrets(value)
     if isinstance(value, dict):

@@ -16,7 +16,7 @@ CONTAINERD = "containerd.service"
 
 @dataclass(frozen=True, slots=True)
 class MachineSettings:
-    """Each setting once, in one spelling; `files` are by their real paths."""
+    """A machine's settings, each once and in normalized spelling; `files` are keyed by their real paths."""
 
     packages: tuple[str, ...] = ()
     sysctls: Mapping[str, str] = field(default_factory=dict)
@@ -26,7 +26,7 @@ class MachineSettings:
 
     @classmethod
     def of(cls, *groups: WithSettings) -> MachineSettings:
-        """Where the groups differ in a sysctl or a file, the first one decides."""
+        """Merge the settings of several groups. Where they differ in a sysctl or a file, the first group wins."""
         sysctls = (pair for group in reversed(groups) for pair in group.sysctls.items())
         return cls(
             packages=_once(name for group in groups for name in group.packages),
@@ -40,7 +40,7 @@ class MachineSettings:
         return self != MachineSettings()
 
     def readers(self, file: MachineFile) -> tuple[str, ...]:
-        """The units that a change of the file restarts: those that it names, and those that it obviously sets up."""
+        """The units to restart when a file changes: those in its `restarts`, and those that it evidently configures."""
         defined = [name for name in self.units if file.unit in (name, _template(name))]
         runtime = [CONTAINERD] if file.path.startswith(f"{CONTAINERD_DROP_INS}/") else []
         return _once((*map(unit_name, file.restarts), *defined, *runtime))

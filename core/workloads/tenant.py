@@ -28,7 +28,7 @@ SCOPE = "gondolier.io/scope"
 """Label of the objects that publish ports in a cluster without gateways."""
 
 PULL_SECRETS = "gondolier-registry-"
-"""How the name of an environment's pull secret in a shared cluster begins."""
+"""The name prefix of an environment's pull secret in a shared cluster."""
 
 Labels = Mapping[str, str]
 OwnershipCheck = Callable[[Labels], bool]

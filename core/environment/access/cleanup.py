@@ -40,7 +40,11 @@ async def clean_up_machine(connections: Connections, environment: str, name: str
 
 
 async def _undo_settings(connection: Connection, report: Report) -> None:
-    """Pods and daemons go first, as a unit may provide their disks; unless a file keeps their runtime from starting."""
+    """Undo the machine's declared settings, if it has a record of any.
+
+    Pods and daemons are removed first, since a declared unit may provide their disks, unless a declared file may be
+    keeping their runtime from starting.
+    """
     if (record := await connection.read(RECORD)) is None:
         return
     if parse_record(connection.name, record).restarts.isdisjoint(RUNTIMES):

@@ -71,7 +71,7 @@ async def unlock_keys(environment: Environment, ask: Ask) -> None:
 
 
 async def unlock_key(declared: SshLogin, ask: Ask) -> None:
-    """The same for one login."""
+    """Ask for the passphrase of one login's key, if it needs one."""
     for _ in range(_ATTEMPTS):
         if not declared.key_file or declared.passphrase or not await _needs_passphrase(declared):
             break

@@ -29,7 +29,7 @@ def charts_of(context: EnvironmentContext, *, bundled: bool = True) -> Charts:
 
 
 def chart_cache(origin: str = "") -> Path:
-    """The folder of cached charts; on a server each environment has one in it, because a chart may need a login."""
+    """The folder of cached charts. On a server, each environment has its own subfolder, as a chart may need a login."""
     return artifact_cache() / "charts" / origin
 
 

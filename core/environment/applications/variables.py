@@ -69,7 +69,7 @@ class VariableChanges:
         self._before = {unit: self._values(unit) for unit in self._units}
 
     def have_changed(self, step: Step) -> bool:
-        """Whether that has happened by now to the pod or the container of a step."""
+        """Whether the variables of the step's pod or container have changed by now."""
         units = [
             unit for unit in ((step.component, ""), (step.component, step.id.split("/")[1])) if unit in self._before
         ]

@@ -18,7 +18,10 @@ ADDRESS_TIMEOUTS = AddressTimeouts()
 
 @dataclass(frozen=True, slots=True)
 class Site:
-    """A cluster as a place for applications; `cluster` is None for the provider's, and `requires` make it usable."""
+    """A cluster in which applications are deployed.
+
+    `cluster` is None for the provider's existing cluster, and `requires` are the steps that make it usable.
+    """
 
     workloads: WorkloadContext
     cluster: ClusterContext | None
@@ -39,13 +42,15 @@ def sites_of(context: EnvironmentContext) -> list[Site]:
 def _before_pods(cluster: ClusterContext) -> frozenset[str]:
     """The steps that pods wait for: the control plane, the logins, the gateways, and the drains that move them."""
     layout = cluster.blueprint.layout
-    # Control planes are interchangeable, and the last gateways leave only when these publish the pods.
+    # One control plane stands for all, as they are interchangeable. The last gateways are drained only after the
+    # control planes publish the pods, so pods must not wait for those drains.
     first = cluster.first_control_plane
     gateways = {cluster.id("gateway", node) for node in ((first,) if first.is_gateway else layout.of("gateway"))}
     drained = {cluster.id("drain", node) for node in layout.leaving if not (first.is_gateway and node.is_gateway)}
     registry = {cluster.id("registry")} if cluster.blueprint.cluster.registry.credentials else set()
     if cluster.blueprint.cluster.registry.logins:
-        # A new kubelet has them from its start, and a dead machine must not keep pods from the others.
+        # Wait only for the machines that have answered: a new kubelet has the logins from its start, and a dead machine
+        # must not keep pods from the others.
         registry |= {cluster.id("kubelet", node) for node in layout.nodes if node.name in cluster.boot_ids}
     control_plane = cluster.id("control-plane", cluster.first_control_plane)
     return frozenset({control_plane, cluster.id("access"), *gateways, *drained, *registry})

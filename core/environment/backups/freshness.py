@@ -13,7 +13,7 @@ TYPE = "BackupVerified"
 _VERIFIED, _SCHEDULE = "verified-backup", "backup-schedule"
 _DAY = 86400
 _LEAST_PATIENCE, _MOST_PATIENCE = 2 * _DAY, 15 * _DAY
-"""How old a backup may get: twice the time between the last two scheduled ones, within these limits."""
+"""The bounds of a backup's allowed age, which is twice the time between the last two scheduled backups."""
 
 
 def last_verified(store: Store, environment: str) -> float:
@@ -22,7 +22,7 @@ def last_verified(store: Store, environment: str) -> float:
 
 
 def record_verified(store: Store, label: Label) -> None:
-    """Note a file that has passed its verification, if it is a backup of an environment of this home."""
+    """Record that a file has passed verification, if it is a backup of an environment of this home."""
     record = store.environments.get(label.environment)
     is_backup = bool(label.clusters or label.volumes)
     if is_backup and record and record.id == label.id and label.time > last_verified(store, record.name):
@@ -30,12 +30,12 @@ def record_verified(store: Store, label: Label) -> None:
 
 
 def record_scheduled(store: Store, environment: str, written: float) -> None:
-    """Note a scheduled backup that has passed its verification; it counts even if it has only keys."""
+    """Record that a scheduled backup has passed verification. It counts even if it contains only keys."""
     store.values.set(environment, "", _VERIFIED, written)
 
 
 def record_schedule(store: Store, environment: str, *, writes_backups: bool) -> None:
-    """Note a maintenance; one that writes no backup ends the expectation of them."""
+    """Record a maintenance run, to learn how often backups are due. After a run that writes none, none are expected."""
     now = time.time()
     if writes_backups:
         gap = now - store.values.get(environment, "", _SCHEDULE, {"time": now})["time"]
@@ -46,7 +46,7 @@ def record_schedule(store: Store, environment: str, *, writes_backups: bool) -> 
 
 
 def backup_conditions(store: Store, environment: str, now: float) -> tuple[ConditionStatus, ...]:
-    """The condition, once a backup was verified or scheduled; it fails only where backups are scheduled."""
+    """The condition `BackupVerified`, once a backup was verified or scheduled. It is false only with a schedule."""
     verified, schedule = last_verified(store, environment), store.values.get(environment, "", _SCHEDULE)
     if not verified:
         return (ConditionStatus(TYPE, "False", "NoBackup", "no scheduled backup has succeeded"),) if schedule else ()

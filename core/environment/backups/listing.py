@@ -31,7 +31,7 @@ def list_backups(locations: Iterable[Location]) -> list[ListedBackup]:
 
 
 def _backups_at(location: Location) -> list[ListedBackup]:
-    """A store that fails is one problem among the results."""
+    """The backups at a file or directory. A failure of the store is returned as one entry with a problem."""
     try:
         paths = filter(_looks_like_backup, files_in(location)) if is_directory(location) else [location]
         return [describe_backup(path) for path in paths]
@@ -48,12 +48,15 @@ def _looks_like_backup(path: Location) -> bool:
 
 
 def _is_open_database(path: Path) -> bool:
-    """Closing such a file would drop this process's locks on it (sqlite.org/howtocorrupt.html, 2.2)."""
+    """Whether the file belongs to an open SQLite database, and so must not be read.
+
+    Closing it would drop this process's locks on it (sqlite.org/howtocorrupt.html, 2.2).
+    """
     return path.with_name(f"{path.name.removesuffix('-shm')}-shm").exists()
 
 
 def describe_backup(path: Location) -> ListedBackup:
-    """A file as its beginning describes it."""
+    """Describe a backup file from its header."""
     try:
         export = read_header(path)
         return ListedBackup(path, size_of(path), export.format, export.label)

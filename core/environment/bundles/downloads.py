@@ -81,7 +81,10 @@ def pod_images(context: EnvironmentContext, cluster: ClusterContext, extra_image
 def declared_containers(
     context: EnvironmentContext, cluster: ClusterContext, only: Collection[str] | None = None
 ) -> list[dict[str, Any]]:
-    """The containers of a cluster's pods, manifests and rendered releases, or `only` of some, each with its image."""
+    """The containers, each with its image, of a cluster's pods, manifests and rendered releases.
+
+    `only` limits them to the named components.
+    """
     declared, name = context.environment, cluster.name
     by_component = {
         **{pod.name: [{"image": application.image} for application in pod.applications] for pod in declared.pods(name)},

@@ -1,4 +1,4 @@
-"""Whether machines, and the images of future ones, can be given to a component."""
+"""Checks whether machines, and the images of future machines, are suitable for a component."""
 
 from __future__ import annotations
 
@@ -15,16 +15,17 @@ from core.providers.systems import SYSTEMS, check_system
 
 @dataclass(frozen=True, slots=True)
 class Admission:
-    """The rules for an environment's machines; what it already runs on stays allowed, listed or not.
+    """Decides which machines an environment may use.
 
-    `facts` are those of its machines. While it is `restoring`, none may be left to show what it ran on.
+    A system that it already runs on stays allowed, even if unsupported. `facts` are those of its machines. While it is
+    `restoring`, no machine may be left to show which systems it ran on.
     """
 
     facts: Mapping[str, HostFacts]
     restoring: bool
 
     def check(self, component: KubernetesCluster | DockerStandaloneHost, name: str, facts: HostFacts) -> str:
-        """A warning about a new machine, or "".
+        """Check a machine for a component; returns a warning about a new machine, or "".
 
         Raises:
             Refusal: its system is not supported, or a deployment would harm its own software.
@@ -32,7 +33,7 @@ class Admission:
         return self.check_for(component.runtime if isinstance(component, KubernetesCluster) else None, name, facts)
 
     def check_for(self, runtime: str | None, name: str, facts: HostFacts) -> str:
-        """The same for a node with this runtime, or without one for a Docker host."""
+        """Like `check`, for a node with this runtime, or for a Docker host if `runtime` is None."""
         if runtime != "containerd":
             check_engine_settings(name, facts)
         if facts.is_in_use:

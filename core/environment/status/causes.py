@@ -1,4 +1,4 @@
-"""Gives an environment that is not well the sentence of `why` as its cause, where a live object has one."""
+"""Uses the diagnosis of `why` for a live object as the cause of an environment's bad health."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _SECONDS = 5.0
 
 
 async def with_diagnosis(context: EnvironmentContext, status: EnvironmentStatus) -> EnvironmentStatus:
-    """The cause stays that of the conditions if the diagnosis fails or finds nothing."""
+    """The status with a diagnosis as its cause. If the diagnosis fails or finds nothing, the status is unchanged."""
     component = verdict_of(status).component
     target = _target(status.environment, component) if component and status.health != "unknown" else None
     if target is not None:
@@ -32,7 +32,7 @@ async def with_diagnosis(context: EnvironmentContext, status: EnvironmentStatus)
 
 
 def _target(environment: str, component: ComponentStatus) -> Target | None:
-    """A workload that is out, else the component's own, else a node that is not ready."""
+    """The live object to diagnose: an unreachable workload, else the component's own workload, else an unready node."""
     is_cluster = component.kind == "KubernetesCluster"
     if component.seen is not None or any(condition.type == REACHABLE for condition in component.conditions):
         return None

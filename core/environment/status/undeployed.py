@@ -1,4 +1,4 @@
-"""What a deployment would change of applications, as far as their status shows it; this needs no secret."""
+"""Finds the applications that differ from their declaration, from their status alone, which needs no secret."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from core.environment.kinds import KINDS
 from core.environment.restricted_deployment import left_text
 
 _REASONS = ("ReplicasDiffer", "ObjectsDiffer", "ReleaseDiffers", "NotInstalled", "NotDeployed")
-"""Of the conditions that say that an application is not as it is declared."""
+"""The condition reasons that mean that an application differs from its declaration."""
 
 
 def undeployed(environment: str, statuses: Iterable[ComponentStatus]) -> list[str]:
@@ -23,7 +23,7 @@ def undeployed(environment: str, statuses: Iterable[ComponentStatus]) -> list[st
 
 
 async def report_undeployed(context: EnvironmentContext, report: Report) -> Graph:
-    """The last stage of a run that has no steps for applications."""
+    """Warn about applications that differ from their declaration, as the last stage of a run without steps for them."""
     applications = (component for component in context.environment.components if component.IN_CLUSTER)
     statuses = await asyncio.gather(*(KINDS[component.kind].probe(context, component) for component in applications))
     for warning in undeployed(context.name, statuses):

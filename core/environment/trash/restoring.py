@@ -42,7 +42,10 @@ from core.support.errors import Refusal
 
 @dataclass(frozen=True, slots=True)
 class _Rebuild:
-    """How a cluster will come back, and its `volumes` that will start empty; None if its snapshot does not say."""
+    """How a cluster will be rebuilt.
+
+    `volumes` are those that will start empty, or None if its snapshot does not say.
+    """
 
     cluster: str
     text: str
@@ -187,7 +190,10 @@ def _request_rebuild(store: Store, environment: str, cluster: KubernetesCluster,
 
 
 def _next_steps(environment: str, rebuilds: Sequence[_Rebuild]) -> list[str]:
-    """No plan can name the empty volumes before the API is back, so the command accepts them in advance."""
+    """The lines that tell the user how clusters are rebuilt and which command to run.
+
+    No plan can name the empty volumes before the API is back, so that command accepts their loss in advance.
+    """
     losses = [Loss("claim", f"{part.cluster}/{name}", "") for part in rebuilds for name in part.volumes or ()]
     command = f"gondolier deploy {environment} {accepting_options(losses)}".rstrip()
     hint = f"`{command}` creates the machines" + (", and starts these volumes empty" if losses else "")

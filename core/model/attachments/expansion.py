@@ -15,7 +15,7 @@ AnyDeclaration = TypeVar("AnyDeclaration", bound=Declaration)
 
 
 def with_contents(declaration: AnyDeclaration, contents: Mapping[str, Content]) -> AnyDeclaration:
-    """The declaration in which `manifests` has all objects of a component, each once and in its namespace."""
+    """The declaration with each component's `manifests` expanded to all its objects, each once and in its namespace."""
     components = tuple(_expanded(component, contents) for component in declaration.components)
     return declaration.model_copy(update={"components": components})
 

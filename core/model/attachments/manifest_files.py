@@ -51,7 +51,10 @@ def read_manifest_file(file: str, data: bytes, host_paths: Sequence[str]) -> Man
 
 
 def _is_checked(path: Path) -> bool:
-    """Whether a mistake may point to a value: an object, a field of it or of its metadata, or a host path."""
+    """Whether a mistake can point to this path, so that its position in the file must be kept.
+
+    That holds for an object, a field of it or of its metadata, and a host path.
+    """
     while path[:1] == ("items",):
         path = path[2:]
     return len(path) < 2 or (path[0] == "metadata" and len(path) < 4) or "hostPath" in path

@@ -24,7 +24,7 @@ from core.model.schema.scope import Scope
 from core.model.schema.secret import SecretReference
 
 LISTING = "`gondolier catalogue` lists them"
-"""Where to find the entries; a server, which has its own, replaces it."""
+"""The hint on where to find the catalogue's entries. A server, which has its own catalogue, replaces it."""
 
 _MERGED = ("env", "volumes")
 

@@ -31,7 +31,7 @@ def enabled_addons(declaration: Declaration, cluster: str, offered: Collection[s
 
 
 def addon_contradictions(declaration: Declaration) -> Iterator[Contradiction]:
-    """Find add-ons that need a cloud's services although the provider is not a cloud, or that `acme` lacks."""
+    """Find add-ons that need a cloud although the provider is not one, and an ingress that is off despite `acme`."""
     for index, component in enumerate(declaration.components):
         if isinstance(component, KubernetesCluster) and component.acme and component.addons.ingress is False:
             base, needed = ("components", index), "true: `acme` needs this ingress controller"

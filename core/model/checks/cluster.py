@@ -72,7 +72,10 @@ def _check_patterns(cluster: KubernetesCluster, base_path: Path) -> Iterator[Con
 
 
 def _block(cluster: KubernetesCluster) -> int:
-    """With a custom network, the controller manager assigns the blocks."""
+    """The prefix length of each node's block of pod addresses.
+
+    With a custom network, the controller manager assigns the blocks, so its flags decide.
+    """
     flags = cluster.daemons.controller_manager if cluster.network == "none" else {}
     size = flags.get("node-cidr-mask-size") or flags.get("node-cidr-mask-size-ipv4", "")
     return int(size) if size in map(str, range(33)) else _BLOCKS[cluster.network]

@@ -14,10 +14,10 @@ _SPARE = range(2, 11)
 """The host numbers of an assigned subnet between its bridge and its first machine."""
 
 _SIMULATED = IPv4Network("127.1.0.0/16")
-"""On the loopback interface, below the networks of simulated machines."""
+"""The range of shared gateway addresses in the simulator: on the loopback interface, below the machines' networks."""
 
 _FIRST_IN_CLOUD = 5
-"""The lower host numbers of a cloud's subnet are left to its router and DHCP agents."""
+"""The lowest usable host number in a cloud's subnet. Lower ones are left to its router and DHCP agents."""
 
 
 def shared_address_contradictions(declaration: Declaration) -> Iterator[Contradiction]:

@@ -21,7 +21,7 @@ def is_left_to_cert_manager(port: ApplicationPort) -> bool:
 
 
 def acme_hosts(declaration: Declaration, cluster: str) -> list[str]:
-    """The host names that `acme` is for: those whose Secret is neither cert-manager's nor in the document."""
+    """The host names that get certificates from `acme`: those whose Secret is neither cert-manager's nor declared."""
     ports = (
         port for pod in declaration.pods(cluster) for application in pod.applications for port in application.ports
     )

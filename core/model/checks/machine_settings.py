@@ -23,7 +23,7 @@ _DROP_IN = re.compile(rf"{CONTAINERD_DROP_INS}/[^/]+\.toml")
 
 
 def settings_contradictions(declaration: Declaration) -> Iterator[Contradiction]:
-    """Find the settings that belong to Gondolier, are there twice, or could have no effect."""
+    """Find the settings that are reserved for Gondolier, are declared twice, or could have no effect."""
     for index, component in enumerate(declaration.components):
         if isinstance(component, KubernetesCluster | DockerStandaloneHost):
             for place, group in _groups(component).items():
@@ -36,7 +36,7 @@ def settings_contradictions(declaration: Declaration) -> Iterator[Contradiction]
 
 
 def settings_warnings(declaration: Declaration) -> Iterator[str]:
-    """Name the settings of groups without machines that no machine gets."""
+    """Warn about settings that no machine gets, because their group has no machines."""
     for cluster in declaration.clusters():
         for pool in cluster.pools:
             if not pool.count and MachineSettings.of(pool):
@@ -60,7 +60,10 @@ def _groups(component: KubernetesCluster | DockerStandaloneHost) -> dict[Path, W
 
 
 def reserved_on(component: KubernetesCluster | DockerStandaloneHost) -> Reserved:
-    """What is ours on a component's machines; on a node, that includes what it would get with another role."""
+    """The paths, units, packages and sysctls that Gondolier reserves on a component's machines.
+
+    On a node, that includes those of the roles that it does not have.
+    """
     reserved, registry = ON_NODES if isinstance(component, KubernetesCluster) else ON_HOSTS, component.registry
     host = registry.host or urlsplit(registry.mirror or "").netloc
     trusting = (f"/etc/containerd/certs.d/{host}/hosts.toml", f"/etc/docker/certs.d/{host}/ca.crt")

@@ -1,6 +1,6 @@
-"""What Gondolier and its daemons own on machines, as shell patterns, each with what to do instead.
+"""The paths, units, packages and sysctls that Gondolier and its daemons own on machines.
 
-A test compares this with all that deployments render.
+Each is a shell pattern with advice on what to do instead. A test compares them with everything that deployments render.
 """
 
 from __future__ import annotations
@@ -11,16 +11,16 @@ from fnmatch import fnmatchcase
 from pathlib import PurePosixPath
 
 RUNTIMES = ("containerd.service", "docker.service")
-"""Ours, but a file may restart them: their containers keep running."""
+"""Reserved units that a declared file may nevertheless restart, since their containers keep running."""
 
 MINIMUMS = {"fs.inotify.max_user_instances": 8192}
-"""Sysctls of nodes that may be raised."""
+"""The sysctls of nodes that a document may raise, with their minimums."""
 
 _FREE_PATHS = (
     *("/var/lib/gondolier-data/*", "/etc/kubernetes/manifests/*", "/var/lib/kubelet/seccomp/*"),
     *("/etc/containerd/conf.d/*", r"/etc/systemd/system/var-lib-gondolier\x2d*.mount"),
 )
-"""Places for users among ours."""
+"""The paths inside reserved folders that users may write to."""
 
 
 def _each(patterns: str, advice: str = "") -> dict[str, str]:
@@ -29,7 +29,7 @@ def _each(patterns: str, advice: str = "") -> dict[str, str]:
 
 @dataclass(frozen=True, slots=True)
 class Reserved:
-    """Patterns with advice; `units` have no type, and a path includes all below it."""
+    """Reserved names as patterns, each with advice. `units` have no type suffix, and a path includes all below it."""
 
     paths: Mapping[str, str]
     units: Mapping[str, str]
@@ -37,7 +37,7 @@ class Reserved:
     sysctls: Mapping[str, str] = field(default_factory=dict)
 
     def of_path(self, path: str) -> str | None:
-        """The advice if a file there would replace something of ours, or one of its folders."""
+        """The advice if a file at this path would replace a reserved file or one of its folders, else None."""
         if any(fnmatchcase(path, pattern) for pattern in _FREE_PATHS):
             return None
         if any(pattern.startswith(f"{path}/") for pattern in (*self.paths, *_FREE_PATHS)):
@@ -45,7 +45,10 @@ class Reserved:
         return advice_for(self.paths, path, *map(str, PurePosixPath(path).parents))
 
     def of_unit(self, name: str) -> str | None:
-        """The drop-ins of `service` and of `kube-.service` also apply to our units (systemd.unit(5))."""
+        """The advice if this unit's name is reserved, else None.
+
+        The drop-ins of `service` and of `kube-.service` also apply to our units (systemd.unit(5)).
+        """
         return "" if name == "service" else advice_for(self.units, name.rpartition(".")[0])
 
 

@@ -24,7 +24,7 @@ def with_value(text: str, component: str, path: Sequence[str], value: str | int)
         raise NotFound(f"the document has no component {component}")
     number = names.index(component)
     document["components"][number] = _updated(document["components"][number], path, value)
-    # An anchor may share the value with other places, or stand where the value is written.
+    # Verify the edit: an anchor may share the value with other places, or stand where the value is written.
     with suppress(UnreadableYaml, KeyError):
         edited = _edited(text, _fields(compose(text)[0])["components"].value[number], path, value)
         if read(edited).data == document:

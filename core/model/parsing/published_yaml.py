@@ -42,7 +42,7 @@ _MARKS = re.compile(r"^\ufeff(?=---)|^(---[^\n]*\n)\ufeff", re.MULTILINE)
 _TIGHT_COMMENT = re.compile(r"^---#", re.MULTILINE)
 _JSON_OBJECT = re.compile(r"\s*(?=\{)")
 _ONLY_IN_JSON = re.compile("[\x7f-\x9f\u2028\u2029\ufffe\uffff]")
-"""What JSON allows in a text, and YAML refuses or takes for the end of a line."""
+"""The characters that JSON allows in a string, but YAML refuses or treats as the end of a line."""
 
 _NO_TAGS = "plain values without tags"
 
@@ -50,7 +50,9 @@ _NO_TAGS = "plain values without tags"
 def read_published(
     text: str, resolve_scalar: ScalarResolver, is_located: Callable[[Path], bool] = lambda path: False
 ) -> Iterator[Tree]:
-    """Parse each document of a file; positions take more memory than data, so only roots and `is_located` get one.
+    """Parse each document of a file.
+
+    Positions take more memory than the data, so only the roots and the paths that `is_located` selects get one.
 
     Raises:
         UnreadableYaml: the text is not valid YAML, is nested too deeply, or its aliases expand too far.
@@ -63,7 +65,7 @@ def read_published(
 
 
 def _parts(text: str) -> Iterator[str]:
-    """The JSON objects with which a text begins, then the rest, whose last line ends like all others."""
+    """Split a text into its leading JSON objects and the rest, which always ends with a newline."""
     start = 0
     while (end := _end_of_json(text, start)) > start:
         yield _ONLY_IN_JSON.sub(lambda match: f"\\u{ord(match[0]):04x}", text[start:end])
@@ -123,7 +125,7 @@ class _Aliases:
 
 
 class _Reader:
-    """Converts events to data, in which the last of duplicate fields counts, also if `<<` brings it."""
+    """Converts parser events to data. Of duplicate fields the last one wins, even if it comes from a merge (`<<`)."""
 
     def __init__(self, text: str, resolve_scalar: ScalarResolver, is_located: Callable[[Path], bool]) -> None:
         self._resolve_scalar = resolve_scalar
@@ -144,7 +146,7 @@ class _Reader:
                 yield self._tree
 
     def _value(self, event: _Event, path: Path, key: _Event, depth: int) -> Any:
-        """The value that begins with an event; `key` has its line."""
+        """Read the value that begins with `event`; its position is the line of `key`."""
         self._check_limits(event, depth)
         if isinstance(event, ScalarEvent):
             data: Any = self._scalar(event, path)
@@ -212,7 +214,10 @@ class _Reader:
         return value
 
     def _tagged(self, event: _Event, path: Path) -> Scalar:
-        """Go drops a tag that it does not know, and with it a password that begins with `!`: here it is a mistake."""
+        """The value of a scalar with a tag; an unknown tag is reported as a mistake.
+
+        Go would drop such a tag, and with it a password that begins with `!`.
+        """
         if event.tag == f"{TAG}binary":
             return self._binary(event, path)
         if event.tag in TAGGED_TYPES:
@@ -233,7 +238,10 @@ class _Reader:
             return str(event.value)
 
     def _check_limits(self, event: _Event, depth: int) -> None:
-        """The errors have lines within the part, like those of the parser."""
+        """Raise if there are too many values or they are nested too deeply.
+
+        Like the parser's errors, these count lines from the start of the part.
+        """
         self._remaining -= 1
         if self._remaining < 0:
             raise too_many(event.start_mark.line + 1, self._max_values)

@@ -13,7 +13,10 @@ from core.model.parsing.yaml_reader import Position, Tree, type_of
 
 
 def read_toml(content: bytes) -> Tree:
-    """The line of a value is that on which its statement begins. Raises `ValueError` as `parse_toml` does."""
+    """Parse TOML into a tree, in which a value's line is the first of its statement.
+
+    Raises `ValueError` as `parse_toml` does.
+    """
     tree = Tree(decode_text(content), parse_toml(content))
     lines = _lines(tree.text)
     for path, value in _walk((), tree.data):
@@ -23,7 +26,7 @@ def read_toml(content: bytes) -> Tree:
 
 
 def _lines(text: str) -> dict[Path, int]:
-    """The first line that names each path; tomllib keeps none."""
+    """The number of the first line that names each path, since tomllib keeps no line numbers."""
     lines: dict[Path, int] = {}
     lengths: dict[Path, int] = {}
     table: Path = ()
@@ -37,7 +40,10 @@ def _lines(text: str) -> dict[Path, int]:
 
 
 def _statements(text: str) -> Iterator[tuple[int, bool, dict[str, Any]]]:
-    """Of a valid text: each is the shortest run of lines that is valid by itself."""
+    """Split valid TOML into statements: (line number, whether it is a header, data).
+
+    Each statement is the shortest run of lines that is valid by itself.
+    """
     lines, start = text.split("\n"), 0
     for end in range(len(lines)):
         try:

@@ -67,13 +67,13 @@ def compose_all(text: str, max_values: int) -> Iterator[Node]:
 
 
 def events_of(text: str) -> Iterator[Event]:
-    """The parser's events; its errors need to be `explained`."""
+    """The parser's events for a text. Consume them inside `explained`, which translates the parser's errors."""
     return iter(Parser(_join_surrogate_pairs(text)).get_event, None)
 
 
 @contextmanager
 def explained(text: str, lines_before: int = 0) -> Iterator[None]:
-    """Raise `UnreadableYaml` for the parser's errors in a text, which may begin further down in its file."""
+    """Turn the parser's errors into `UnreadableYaml`; `lines_before` is the offset of the text in its file."""
     try:
         with _translated(text):
             yield

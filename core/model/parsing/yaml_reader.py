@@ -47,7 +47,7 @@ _KNOWN_TAGS = {_TEXT, f"{TAG}map", f"{TAG}seq", PLAIN, *TAGGED_TYPES}
 
 
 def type_of(value: object) -> ValueType:
-    """The type of a parsed value; TOML's dates and times count as numbers, which lack quotes, too."""
+    """The type of a parsed value. TOML's dates and times count as numbers, because they are unquoted too."""
     return VALUE_TYPES.get(type(value), "number")
 
 

@@ -44,7 +44,10 @@ RESERVED_UDP: dict[int, str] = {
 RESERVED: dict[Protocol, dict[int, str]] = {Protocol.TCP: RESERVED_TCP, Protocol.UDP: RESERVED_UDP}
 
 ACME_PORT = 10272
-"""Where the control planes of a cluster with `acme` answer challenges; as gateways, they cannot publish it."""
+"""The port on which the control planes of a cluster with `acme` answer challenges.
+
+Control planes that are also gateways therefore cannot publish it.
+"""
 
 
 class NoFreePort(ValueError):

@@ -40,7 +40,10 @@ class Endpoint(msgspec.Struct, frozen=True):
 
     @property
     def is_https_host(self) -> bool:
-        """Whether an Ingress adds TLS here: nothing else publishes another port at a name's port 443."""
+        """Whether an Ingress adds TLS to this endpoint.
+
+        Only an Ingress publishes another container port at port 443 of a host name.
+        """
         return self.port == 443 and self.container_port != 443 and not is_address(self.address.strip("[]"))
 
     @property

@@ -75,7 +75,7 @@ class Updates(Declared):
 
 
 class Repair(Declared):
-    """When a server restarts, and then replaces, a machine that stays away; times are in seconds."""
+    """The policy by which a server restarts, and then replaces, a machine that stays down; times are in seconds."""
 
     after: Integer = Field(300, ge=1, le=3600, description="a whole number of seconds from 1 to 3600")
     pause: Integer = Field(600, ge=0, le=86400, description="a whole number of seconds from 0 to 86400")
@@ -138,7 +138,7 @@ class KubernetesCluster(BaseComponent):
         return self.control_plane, self.workers, *self.pools, self.gateways
 
     def extra_roles(self, role: Role = "control-plane") -> tuple[Role, ...]:
-        """What a group's machines do besides: control planes stand in for workers or gateways whose count is 0."""
+        """The additional roles of a group's machines: control planes act as workers or gateways if their count is 0."""
         return tuple(other for other in EXTRA_ROLES if role == "control-plane" and not self.group(other).count)
 
     def group(self, role: Role, pool: str = "") -> ControlPlane | Workers | Gateways | Pool:

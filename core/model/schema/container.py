@@ -149,7 +149,7 @@ class Application(Declared):
     parameters: dict[DnsLabel, ParameterValue] = Field(
         default_factory=dict, description="a mapping of the entry's parameters to their values"
     )
-    # Unless it is used, it is no part of the digests that earlier releases have stored.
+    # Left out if empty, so that the digests stored by earlier releases stay valid.
     entrypoint: tuple[Content, ...] = Field((), description="a list of texts", exclude_if=lambda words: not words)
     command: tuple[Content, ...] = Field((), description="a list of texts")
     env: dict[EnvName, EnvValue] = Field(

@@ -65,7 +65,7 @@ class Declaration(Declared):
         return tuple(component for component in self.components if isinstance(component, DockerStandaloneHost))
 
     def applications(self) -> Iterator[tuple[Path, KubernetesPod | DockerStandaloneHost, Application]]:
-        """All that can have endpoints, each after its path and its component, in the document's order."""
+        """Each application that can have endpoints, as (path, component, application), in the document's order."""
         for index, component in enumerate(self.components):
             if isinstance(component, KubernetesPod | DockerStandaloneHost):
                 for position, application in enumerate(component.applications):

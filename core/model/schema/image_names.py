@@ -46,9 +46,9 @@ def registry_name(server: str) -> str:
 
 
 def image_prefix(server: str) -> str:
-    """How the names of the images begin that a login is for: with its registry, and its path if it has one.
+    """The prefix of the image names that a login applies to: its registry, and its path if it has one.
 
-    As for the kubelet, a version of the registry's API is no part of that (pkg/credentialprovider/keyring.go).
+    As in the kubelet, a version of the registry's API is not part of the prefix (pkg/credentialprovider/keyring.go).
     """
     path = [part for part in server.rpartition("://")[2].split("/")[1:] if part]
     return f"{registry_name(server)}/{'/'.join(path[1:] if path[:1] in (['v1'], ['v2']) else path)}"

@@ -1,4 +1,4 @@
-"""What a document adds to the machines of a group of nodes, or to that of a Docker host."""
+"""The models of the packages, sysctls, modules, files and units that node groups and Docker hosts can declare."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _LINKS |= {"/var/run/": "/run/", "/var/lock/": "/run/lock/"}
 """Folders that are links on Debian and Ubuntu (file-hierarchy(7), "Compatibility symlinks")."""
 
 _ESCAPE = re.compile(r"\\x[0-9a-f]{2}")
-"""How a unit's name spells a dash in a path, among others (systemd.unit(5), "String escaping")."""
+"""An escape in a unit's name, such as that for a dash in a path (systemd.unit(5), "String escaping")."""
 
 _PATH = r"a file's absolute path, without `//`, `.`, `..`, spaces, and backslashes other than systemd's `\x2d`"
 _UNIT = "a service, socket, timer, path, mount or automount of systemd, such as iscsid or fstrim.timer"
@@ -31,7 +31,7 @@ _ACCOUNT = r"[a-z_][A-Za-z0-9_-]{0,31}"
 
 
 def sysctl_key(text: str) -> str:
-    """One spelling for each setting: with dots, or with slashes if a part has a dot.
+    """Normalize a sysctl's key: separated by dots, or by slashes if a part contains a dot.
 
     If the first separator is a dot, dots and slashes change places (sysctl.d(5)).
     """
@@ -64,7 +64,7 @@ def _number_as_text(value: Any) -> Any:
 
 _Package = Annotated[
     str,
-    # To apt-get, a dash at the end asks for the removal.
+    # No dash at the end: apt-get would take it as a request to remove the package.
     Field(pattern=r"^[a-z0-9][a-z0-9+.-]*[a-z0-9+]$", description="a package's name, without a version"),
 ]
 _Module = Annotated[str, Field(pattern=r"^[A-Za-z0-9][A-Za-z0-9_-]*$", description="a kernel module's name")]
@@ -120,7 +120,7 @@ class MachineFile(Declared):
         return self.secret is not None or not int(self.mode, 8) & 0o004 or hide_secrets(written) != written
 
 
-# Not a base class, whose fields would come before `kind` in written documents.
+# These are type aliases, not a base class, whose fields would come before `kind` in written documents.
 Packages = Annotated[tuple[_Package, ...], Field(description="a list of packages")]
 Sysctls = Annotated[dict[_SysctlKey, _SysctlValue], Field(description="a mapping of kernel setting to value")]
 Modules = Annotated[tuple[_Module, ...], Field(description="a list of kernel modules")]

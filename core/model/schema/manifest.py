@@ -17,7 +17,7 @@ MANAGED_BY = "app.kubernetes.io/managed-by"
 """Published manifests name the tool that made them here; a deployment replaces the value."""
 
 INVENTORY = "gondolier.manifest"
-"""How the names of the ConfigMaps begin in which deployments list a component's objects."""
+"""The name prefix of the ConfigMaps in which deployments list a component's objects."""
 
 NAMESPACE = "a name of at most 63 lower-case letters and digits, with `-` in between; by default that of the pods"
 
@@ -66,7 +66,7 @@ class KubernetesManifest(BaseComponent):
     )
 
     def placed(self, manifest: Object) -> Object:
-        """A valid object in the component's namespace, unless it names one itself or its kind has none."""
+        """A valid object with the component's namespace added, unless it names its own or its kind has no namespace."""
         group = manifest["apiVersion"].rpartition("/")[0]
         is_cluster_wide = manifest["kind"] in CLUSTER_WIDE and (not group or group.endswith(".k8s.io"))
         if self.namespace is None or is_cluster_wide or "namespace" in manifest["metadata"]:
@@ -74,7 +74,7 @@ class KubernetesManifest(BaseComponent):
         return manifest | {"metadata": manifest["metadata"] | {"namespace": self.namespace}}
 
     def data(self) -> dict[str, Any]:
-        """The items of a SecretList need not say that they are Secrets."""
+        """The manifests with their Lists expanded, since a SecretList's items need not state that they are Secrets."""
         has_lists = any("items" in manifest for manifest in self.manifests)
         return {"manifests": tuple(manifest for _, manifest in self.inline_objects()) if has_lists else self.manifests}
 
@@ -107,7 +107,10 @@ def _is_list(item: Any) -> bool:
 
 
 def _without_own_marks(manifest: Any) -> Iterator[Any]:
-    """The output of `kubectl get` has the labels that a deployment gave its objects, and may have its inventory."""
+    """Yield the object without Gondolier's own labels, or nothing if it is an inventory.
+
+    The output of `kubectl get` has the labels that a deployment added, and may include its inventory.
+    """
     match manifest:
         case {"metadata": {"labels": {"id": _} as labels} as metadata} if labels.get(MANAGED_BY) == "gondolier":
             if not str(metadata.get("name")).startswith(f"{INVENTORY}."):

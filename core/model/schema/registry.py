@@ -59,7 +59,10 @@ class Registry(Declared):
 
 
 def _is_below(image: str, prefix: str) -> bool:
-    """By whole parts of the path: only one login is tried, and that of `team` is not for `team-b`."""
+    """Whether an image's name begins with the prefix, by whole parts of the path.
+
+    Only one login is tried, and that of `team` must not be used for `team-b`.
+    """
     return image.startswith(prefix) and (prefix.endswith("/") or image[len(prefix) :][:1] in ("", "/", ":", "@"))
 
 
@@ -73,11 +76,11 @@ def registry_contradictions(registry: Registry, base_path: Path) -> Iterator[Con
 
 
 def login_contradictions(logins: Sequence[Credentials], path: Path) -> Iterator[Contradiction]:
-    """Checks of the list of logins at this path."""
+    """Find the mistakes in the list of logins at this path."""
     prefixes = [image_prefix(login.server) for login in logins]
     for index, login in enumerate(logins):
         if not _SERVER.fullmatch(login.server):
-            # It is not repeated: it may be a URL with a password.
+            # The message does not repeat the value, which may be a URL with a password.
             allowed = "a host or host:port, with a path if the login is for some of its images: ghcr.io/team"
             yield Contradiction((*path, index, "server"), "no name of a registry", allowed)
         elif (first := prefixes.index(prefixes[index])) < index:

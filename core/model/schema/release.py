@@ -21,7 +21,7 @@ _LABEL = r"[a-z0-9]([a-z0-9-]*[a-z0-9])?"
 
 
 def _no_registry(url: Any) -> Any:
-    """The dependencies in a Chart.yaml name a registry in this field."""
+    """Reject an OCI registry as `repository`, which is where the dependencies in a Chart.yaml would name it."""
     if isinstance(url, str) and url.startswith(OCI):
         raise invalid_value("for a registry, `chart: oci://HOST/PATH/NAME` and no `repository`")
     return url

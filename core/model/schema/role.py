@@ -23,7 +23,7 @@ class HasRoles:
 
     @property
     def role_names(self) -> str:
-        """Its roles for people, its own first."""
+        """The machine's roles for display, its own role first."""
         return ", ".join((self.role, *self.extra_roles))
 
     @property

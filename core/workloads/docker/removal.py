@@ -40,7 +40,10 @@ async def remove_containers(connection: Connection, environment: str, report: Re
 
 
 async def _wake_engine(connection: Connection) -> bool:
-    """Whether there is an engine to ask; a stopped one is started if it has containers, which would return with it."""
+    """Make the engine available if necessary; returns whether there is one to ask.
+
+    A stopped engine is started if it has containers, which would otherwise come back when it next starts.
+    """
     wanted = DesiredState(packages=(_RELAY,), units=(Unit(_UNIT),))
     facts, host = await asyncio.gather(gather(connection, wanted), gather_host(connection))
     unit = facts.units[_UNIT]

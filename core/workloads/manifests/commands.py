@@ -18,14 +18,17 @@ from core.workloads.tenant import APPLICATION, ENVIRONMENT, ID, MANAGED_BY, MANI
 Live = Mapping[ObjectRef, Object]
 
 _RELEASE = "meta.helm.sh/release"
-"""How the annotations begin by which Helm adopts an object (helm/helm, pkg/action/validate.go, `checkOwnership`)."""
+"""The prefix of the annotations by which Helm adopts an object.
+
+Source: helm/helm, pkg/action/validate.go, `checkOwnership`.
+"""
 
 _MARKS = (ID, MANIFEST, ENVIRONMENT, APPLICATION, SCOPE)
 _MAX_LISTED = 3
 
 
 def kubectl_for(context: WorkloadContext) -> str:
-    """How a command begins that has to reach this cluster, whichever context is the current one."""
+    """The beginning of a kubectl command that reaches this cluster, whichever context is the current one."""
     provider = context.declaration.provider
     if not isinstance(provider, Kubeconfig):
         return f"gondolier kubectl {context.declaration.environment}/{context.name}"
@@ -41,19 +44,19 @@ def to_component(context: WorkloadContext, objects: Live, owner: DeclaredOwner) 
 
 
 def to_release(context: WorkloadContext, objects: Live, release: ObjectRef) -> str:
-    """The command after which a release adopts objects."""
+    """The command that marks objects so that a release adopts them."""
     marks = [f"{_RELEASE}-name={release.name}", f"{_RELEASE}-namespace={release.namespace}"]
     label = _commands(context, "label", objects, _relabelled(objects, {MANAGED_BY: "Helm"}))
     return " && ".join([*_commands(context, "annotate", objects, marks), *label])
 
 
 def offer(new_owner: str, command: str) -> str:
-    """The end of a loss's text, for an object that another component is about to create again."""
+    """The clause that ends a loss's text and offers a handover, for an object that another component will recreate."""
     return f"; {new_owner} would get an empty one, unless you first hand it over with `{command}`"
 
 
 def taken_names_error(context: WorkloadContext, objects: Live, owner: DeclaredOwner, where: str) -> Refusal:
-    """The refusal to apply objects that others have, with the ways to keep them."""
+    """The refusal to apply objects whose names are taken by others, with advice on how to keep them."""
     first, *others = objects
     more = f" and {len(objects) - _MAX_LISTED} more" if len(objects) > _MAX_LISTED else ""
     listing = f"; the same holds for {', '.join(map(str, others[: _MAX_LISTED - 1]))}{more}" if others else ""
@@ -82,7 +85,7 @@ def _ways_out(context: WorkloadContext, objects: Live, owner: DeclaredOwner) -> 
 
 
 def _commands(context: WorkloadContext, verb: str, objects: Live, changes: Sequence[str]) -> Iterator[str]:
-    """One command for each namespace."""
+    """The kubectl commands that apply these changes to the objects, one for each namespace."""
     by_namespace: defaultdict[str, list[str]] = defaultdict(list)
     for name, live in objects.items():
         resource = ".".join(filter(None, reversed(name.group_kind))).lower()
@@ -103,5 +106,5 @@ def _release_of(live: Object) -> str:
 
 
 def _quoted_path(path: str) -> str:
-    """A shell expands `~` only outside of quotes."""
+    """Quote a path for a shell, leaving a leading `~/` outside the quotes so that it is expanded."""
     return f"~/{shlex.quote(path[2:])}" if path.startswith("~/") else shlex.quote(path)

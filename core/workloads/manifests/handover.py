@@ -106,7 +106,10 @@ class DeclaredOwners:
         return list(self._of_manifests.get((*name.group_kind, name.name), ()))
 
     async def repeated(self, cluster: Cluster) -> ObjectRef | None:
-        """An object that is declared twice; only a cluster shows its default namespace and a kind's scope."""
+        """An object that is declared twice, or None.
+
+        This needs the cluster, for its default namespace and a kind's scope.
+        """
         for name, other in self._namesakes:
             if name == other or (await cluster.serves(name.stub()) and await _is_same_place(cluster, name, other)):
                 return name

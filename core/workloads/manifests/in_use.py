@@ -32,7 +32,7 @@ _INTERVAL = 1.0
 async def find_users(
     cluster: Cluster, names: Collection[ObjectRef], is_being_removed: RemovalCheck
 ) -> dict[ObjectRef, list[Object]]:
-    """Those of these objects that are in use, each with its pods; pods that end or are being removed do not count."""
+    """The named objects that are in use, each with its pods. Pods that end or are being removed do not count."""
     users: defaultdict[ObjectRef, list[Object]] = defaultdict(list)
     owners = OwnerResolver(cluster)
     for namespace in sorted({name.namespace for name in names}):
@@ -62,7 +62,7 @@ async def _active_pods(cluster: Cluster, namespace: str) -> Sequence[Object]:
     try:
         pods = await cluster.list(paths.pods(namespace), dict)
     except Forbidden:
-        # Otherwise, whoever may not see pods could never remove a ConfigMap.
+        # Assume no pods; otherwise a user who may not see pods could never remove a ConfigMap.
         return ()
     running = (pod for pod in pods if pod.get("status", {}).get("phase") not in ("Succeeded", "Failed"))
     return [pod for pod in running if "deletionTimestamp" not in pod["metadata"]]
@@ -92,7 +92,10 @@ async def _is_being_replaced(pod: Object, used: ObjectRef, failing: Sequence[Obj
 
 
 def _is_made_from(pod: Object, template: Object) -> bool:
-    """By labels, images and references; the failing pods of an earlier rollout say nothing about this one."""
+    """Whether a pod was created from this template, judging by labels, images and references.
+
+    The failing pods of an earlier rollout say nothing about the current one.
+    """
     images = [{container.get("image") for container in part["spec"]["containers"]} for part in (template, pod)]
     is_alike = images[0] <= images[1] and references(template) <= references(pod)
     return is_alike and selects_pod(labels_of(template), labels_of(pod))

@@ -49,7 +49,8 @@ class Leftovers:
     async def changes(self, *, with_others: bool = False) -> list[Change]:
         """The deletions, and the transfers to pods; a manifest reports the objects that it adopts itself.
 
-        An object in use is a change until it was reported, and `with_others`, which may replace its pods.
+        An object that is in use counts as a change until it has been reported. It also counts when there are other
+        changes (`with_others`), because they may replace its pods.
         """
         changes = [
             Change("update", f"{name}, which now belongs to {new_owner.component}")
@@ -80,7 +81,7 @@ class Leftovers:
         }
 
     async def prune(self, report: Report) -> Collection[ObjectRef]:
-        """Transfer and delete, after the rollouts that free objects; returns those that are still in use."""
+        """Transfer and delete the leftovers, waiting for the rollouts that free them; returns those still in use."""
         await self.prune_users(report)
         await wait_for_rollouts(await self._context.cluster(), await self.in_use(), self._is_being_removed, report)
         return await self.prune_rest(report)
@@ -96,7 +97,7 @@ class Leftovers:
         await remove(cluster, self._is_being_removed, users, report)
 
     async def prune_rest(self, report: Report) -> Collection[ObjectRef]:
-        """Delete what pods use, then each namespace or definition that has no foreign objects at that moment.
+        """Delete the objects that pods depend on, then each namespace or definition with no foreign objects left.
 
         Returns the ConfigMaps and Secrets that are still in use.
         """

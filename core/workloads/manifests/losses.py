@@ -44,7 +44,10 @@ async def deletion_losses(
 
 
 def _offer(context: WorkloadContext, name: ObjectRef, live: Object) -> str:
-    """How an object that leaves a release keeps its data, if a manifest or a pod declares it."""
+    """The offer to hand over an object that leaves a release, so that it keeps its data.
+
+    It is "" unless a manifest or a pod declares the object.
+    """
     owner = DeclaredOwners(context).of(name, live)
     return offer(owner.component, to_component(context, {name: live}, owner)) if owner else ""
 

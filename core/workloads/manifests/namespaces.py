@@ -20,7 +20,7 @@ _BINDINGS = ("RoleBinding", "ClusterRoleBinding")
 
 
 def namespace_named(context: WorkloadContext, name: str) -> ObjectRef:
-    """A namespace, named as a manifest would."""
+    """The reference to a namespace, in the form that a manifest would give it."""
     return ObjectRef("v1", "Namespace", context.tenant.namespace, name)
 
 
@@ -46,7 +46,10 @@ async def create_namespace(
 
 
 def binding_warnings(context: WorkloadContext, component: KubernetesManifest) -> Iterator[str]:
-    """Files that are published for `kubectl apply -n NAME` have that name only in the subjects of their bindings."""
+    """Warn about roles that are bound to the component's service accounts in the wrong namespace.
+
+    Files that are published for `kubectl apply -n NAME` have that name only in the subjects of their bindings.
+    """
     declared = {reference_to(manifest, context.tenant) for part in context.manifests for manifest in part.manifests}
     own = {reference_to(manifest, context.tenant): manifest for manifest in component.manifests}
     created_in = {name.name: name.namespace for name in own if name.built_in == "ServiceAccount"}

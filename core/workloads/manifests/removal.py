@@ -89,7 +89,7 @@ class ManifestRemoval:
             await write_inventory(await self._context.cluster(), self._context.tenant, component, names)
 
     async def _remaining(self, components: Sequence[str], in_use: Collection[ObjectRef]) -> dict[str, list[ObjectRef]]:
-        """What each inventory has to keep for a later deployment."""
+        """For each component, the objects still in use, which its inventory must keep for a later deployment."""
         cluster, tenant = await self._context.cluster(), self._context.tenant
         return {
             component: [name for name in await read_inventory(cluster, tenant, component) if name in in_use]

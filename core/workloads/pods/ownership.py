@@ -71,7 +71,10 @@ async def _live_labels(cluster: Cluster, manifest: Object) -> Labels | None:
 
 
 def foreign_objects_error(objects: Mapping[str, Labels], where: str, fix: str = _RENAME) -> Refusal:
-    """The refusal to change objects of others, given by their descriptions; it names an environment that has one."""
+    """The refusal to change objects that belong to others; `objects` maps their descriptions to their labels.
+
+    If an environment owns one of them, the message names it.
+    """
     for description, labels in objects.items():
         if environment := environment_of(labels):
             what = f"{description} belongs to environment {environment}"

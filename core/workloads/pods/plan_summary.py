@@ -53,7 +53,7 @@ def _workload(manifest: Object, before: Object) -> Iterator[str]:
     if spec.get("strategy", {}).get("type") == "Recreate":
         yield "strategy Recreate"
     pod = _pod_spec(manifest)
-    # A bare pod also has those of its service account.
+    # List only our own pull secrets: a bare pod also has those of its service account.
     logins = (entry.get("name", "") for entry in pod.get("imagePullSecrets", ()))
     yield from (f"pulls with {name}" for name in logins if name.startswith(PULL_SECRETS))
     sources = {volume["name"]: volume for volume in pod.get("volumes", ())}

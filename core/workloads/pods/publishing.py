@@ -28,7 +28,7 @@ INGRESS = "ingress"
 RESOURCES = {"Service": ("v1", "services"), "Ingress": ("networking.k8s.io/v1", "ingresses")}
 
 _HTTPS_ONLY = {"traefik.ingress.kubernetes.io/router.entrypoints": "websecure"}
-"""Leaves plain HTTP to the ingress controller's redirection."""
+"""The annotation that limits an Ingress to HTTPS, which leaves plain HTTP to the ingress controller's redirection."""
 
 
 class Publishing:
@@ -118,7 +118,11 @@ def publishing_manifests(
 
 
 def ingress_name(pod: str, application: str, port: ApplicationPort) -> str:
-    """Annotations apply to a whole Ingress, so a port with some gets its own; no Service's name has a dot."""
+    """The name of a port's Ingress.
+
+    Annotations apply to a whole Ingress, so a port with annotations gets its own, named with a dot, which no Service's
+    name has.
+    """
     return service_name(pod, application) + (f".{port.port}" if port.annotations else "")
 
 

@@ -15,7 +15,7 @@ _PATIENCE = [
     {"key": f"node.kubernetes.io/{state}", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 300}
     for state in ("not-ready", "unreachable")
 ]
-"""Kubernetes' own default, which Gondolier's clusters shorten."""
+"""Tolerations with Kubernetes' default duration, which Gondolier's clusters shorten."""
 
 
 def with_scheduling_rules(spec: dict[str, Any], pod: KubernetesPod, tenant: Tenant) -> dict[str, Any]:
@@ -45,7 +45,11 @@ def with_scheduling_rules(spec: dict[str, Any], pod: KubernetesPod, tenant: Tena
 
 
 def with_patience(spec: dict[str, Any], pod: KubernetesPod, tenant: Tenant) -> dict[str, Any]:
-    """The spec of a bare pod or of one with a claim, which no eviction from a silent node brings back any sooner."""
+    """The pod spec with Kubernetes' default tolerations, if the pod is bare or has a claim.
+
+    Evicting such a pod from a silent node would not bring it back any sooner. In a shared cluster, the spec is
+    unchanged.
+    """
     volumes = (volume for application in pod.applications for volume in application.volumes.values())
     is_pinned = pod.effective_workload == "Pod" or any(isinstance(volume, ClaimVolume) for volume in volumes)
     return spec | {"tolerations": _PATIENCE} if is_pinned and not tenant.is_shared else spec

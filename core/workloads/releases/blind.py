@@ -1,4 +1,4 @@
-"""What a plan compares a release with, for somebody who may not read the environment's secrets.
+"""The baseline of a release in a blind plan: one for somebody who may not read the environment's secrets.
 
 Helm's own record of a release has the real values, and all that templates have made of them and of `lookup`. Hiding
 by value would miss a secret that a template has changed, so the deployed declaration is rendered again instead.
@@ -25,7 +25,7 @@ Objects = dict[ObjectRef, Object]
 
 
 def blind_note(name: ObjectRef) -> str:
-    """What a plan says about itself."""
+    """The note that tells the reader of a blind plan how the release was rendered."""
     return (
         f"{name} was rendered with placeholders for secrets and without `lookup`, for somebody who may not deploy;"
         " its deployment may differ"
@@ -35,7 +35,7 @@ def blind_note(name: ObjectRef) -> str:
 async def as_declared(
     context: WorkloadContext, charts: Charts, installed: Installed, live: Objects
 ) -> tuple[Installed, Objects]:
-    """A release and its live objects, as far as a rendering without secrets and without `lookup` has them."""
+    """A release and its live objects, limited to the objects that the chart renders without secrets and `lookup`."""
     values, rendered = await _deployed(context, charts, installed.name) or ({}, _names_only(installed.objects))
     by_key = {name.key: manifest for name, manifest in rendered.items()}
     objects = {name: by_key[name.key] for name in installed.objects if name.key in by_key}
@@ -59,7 +59,7 @@ async def _deployed(context: WorkloadContext, charts: Charts, name: ObjectRef) -
         request = Request(name, await charts.archive(release), blind_values(release, charts), NO_SECRETS)
         rendered = await render(request, await capability_flags(await context.cluster()), upgrade=True)
     except Trouble:
-        # The plan then shows every object whole.
+        # The plan then shows every object in full.
         return None
     return request.values, rendered.objects
 

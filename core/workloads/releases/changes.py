@@ -25,7 +25,7 @@ from core.workloads.releases.values import Table, shown_values, texts_at
 
 @dataclass(frozen=True, slots=True)
 class Upgrade:
-    """A release's way from what is `installed` to what is `rendered`, with the `live` ones of the objects of both.
+    """The change of a release from its `installed` to its `rendered` state; `live` has the live objects of both.
 
     `chart` describes the new chart. `secret` are the paths at which the values have or had a secret.
     """
@@ -39,12 +39,12 @@ class Upgrade:
 
     @property
     def hooks(self) -> dict[ObjectRef, Object]:
-        """Those that run."""
+        """The hooks that this installation or upgrade runs."""
         return running(self.rendered.hooks, action_of(self.installed))
 
     @property
     def manifests(self) -> dict[ObjectRef, Object]:
-        """All objects before and afterwards."""
+        """The release's objects before and after the change, including the new hooks."""
         return (self.installed.objects if self.installed else {}) | self.rendered.objects | self.rendered.hooks
 
     @property
@@ -54,7 +54,10 @@ class Upgrade:
 
     @property
     def _dropped(self) -> list[ObjectRef]:
-        """Only the exact annotation of the live object keeps it (helm/helm, pkg/kube/client.go, `update`)."""
+        """The live objects that the upgrade deletes because the chart no longer has them.
+
+        Only the exact annotation `keep` on the live object prevents that (helm/helm, pkg/kube/client.go, `update`).
+        """
         former = self.installed.objects if self.installed and self.installed.was_deployed else {}
         keys = {name.key for name in self.rendered.objects}
         gone = (name for name in former if name.key not in keys and name in self.live)
@@ -71,7 +74,10 @@ class Upgrade:
         return lost, changed
 
     def _successor(self, name: ObjectRef, live: Object) -> Object | None:
-        """The content of a Secret afterwards, as far as it comes from the chart; an update leaves the other keys."""
+        """A Secret's content after the upgrade, as far as the chart determines it; None if the Secret is gone by then.
+
+        An update keeps the keys that the chart does not set.
+        """
         manifest = self.hooks.get(name) or self.rendered.objects.get(name) or {}
         if name not in self.deleted:
             return {"stringData": values_in(live) | values_in(manifest)}
@@ -116,7 +122,7 @@ class Upgrade:
 
 
 def action_of(installed: Installed | None) -> HelmAction:
-    """What Helm is asked to do."""
+    """The Helm action to run: "upgrade" if the release was ever deployed, else "install"."""
     return "upgrade" if installed and installed.was_deployed else "install"
 
 

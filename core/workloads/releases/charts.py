@@ -41,7 +41,7 @@ class Charts:
         self._bundle = bundle
 
     def of(self, document: Declaration) -> Charts:
-        """Those of another document of the same environment."""
+        """The charts of another document of the same environment."""
         return Charts(self._cache, document.attachments, self._stored, self._bundle)
 
     def content(self, path: str) -> Content | None:
@@ -113,7 +113,9 @@ async def _pull(release: HelmRelease, folder: Path) -> None:
 
 
 def _without_own_logins(folder: Path) -> dict[str, str]:
-    """The variables with which Helm has nothing of its user's: an index may point at any registry, plug-in or digest.
+    """The environment variables that keep Helm from using its user's logins, plug-ins and content cache.
+
+    A repository's index may point at any registry, plug-in or digest.
 
     Helm falls back to Docker's file, and to the system's key ring for a file without entries (helm/helm,
     pkg/registry/client.go, `NewClient`; oras-go, registry/remote/credentials/store.go). Helm 4 serves a digest from its
@@ -132,7 +134,10 @@ def _repository_flags(url: str, login: Mapping[str, str], folder: Path) -> tuple
 
 
 def _registry_flags(chart: str, login: Mapping[str, str], folder: Path) -> tuple[str, ...]:
-    """This file has the format of `helm registry login` and `docker login`."""
+    """Write a registry login to a file, and return the flags that make Helm use it.
+
+    The file has the format of `helm registry login` and `docker login`.
+    """
     if not login:
         return ()
     host, settings = chart.removeprefix(OCI).partition("/")[0], folder / "registry.json"

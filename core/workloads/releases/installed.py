@@ -70,9 +70,10 @@ class Revision:
 
 @dataclass(frozen=True, slots=True)
 class Installed:
-    """A release with its newest revision, and the `current` one from which Helm would upgrade, with its objects.
+    """An installed release: its newest revision, the `current` one from which Helm would upgrade, and its objects.
 
-    One that `was_deployed` at no time is installed again: an upgrade would skip the hooks of its installation.
+    A release that was never deployed (`was_deployed`) is installed again, because an upgrade would skip the hooks of
+    its installation.
     """
 
     name: ObjectRef
@@ -150,7 +151,7 @@ def by_name(objects: Iterable[Object]) -> dict[ObjectRef, Object]:
 
 
 def policy_of(manifest: Object) -> str:
-    """What an object says about its deletion; an upgrade and a removal read it differently."""
+    """An object's Helm resource policy, as written. An upgrade and a removal interpret it differently."""
     return str((manifest["metadata"].get("annotations") or {}).get(_POLICY))
 
 

@@ -80,7 +80,7 @@ class Installation:
         return [*([Change("create", str(namespace))] if lacks else []), *upgrade.changes()]
 
     async def new_objects(self) -> Sequence[ObjectRef]:
-        """The objects of the revision to come; none if the release is as declared."""
+        """The objects of the next revision; none if the release is as declared."""
         await self.probe()
         return list(self._upgrade.rendered.objects) if self._upgrade else []
 
@@ -95,7 +95,7 @@ class Installation:
         if (upgrade := self._upgrade) is None or not self._context.exists():
             return []
         losses = await self._data_losses(upgrade)
-        # Whether a value counts as generated would tell a blind planner whether it has guessed it.
+        # Whether a value counts as generated would tell the author of a blind plan whether they guessed it.
         lost = [] if self._context.is_blind else upgrade.passwords()[0]
         claims = await staying_claims(self._context, upgrade.manifests, losses) if lost else []
         return losses + [password.loss(self._context.name, claims) for password in lost if claims]
@@ -132,7 +132,11 @@ class Installation:
         return [f"{password.text('replaces', claims)}: {fix}" for password in changed if claims]
 
     async def _expected_failure(self, upgrade: Upgrade) -> list[str]:
-        """Helm cannot check an installation before it has made its chart's definitions; only a conflict counts then."""
+        """A warning if Helm would fail with the cluster as it is now.
+
+        Helm cannot check an installation before it has created the chart's definitions, so for that only a conflict
+        counts.
+        """
         if (failure := upgrade.rendered.failure) is None:
             return []
         own = has_own_namespace(self._name, upgrade.rendered.objects) and "Namespace" in failure.what

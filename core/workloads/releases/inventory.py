@@ -42,13 +42,17 @@ async def prepare(context: WorkloadContext, release: ObjectRef, objects: Iterabl
 
 
 async def will_get_namespace(context: WorkloadContext, release: ObjectRef) -> bool:
-    """Whether the namespace of a release was created for releases, so that its chart may have it."""
+    """Whether a release's namespace was created for releases, so that its chart may adopt it."""
     live = await find_live(await context.cluster(), [namespace_ref(context, release)])
     return any(context.tenant.owned_by_manifest(RELEASES)(labels_of(namespace)) for namespace in live.values())
 
 
 async def _give_to_helm(context: WorkloadContext, namespace: ObjectRef, release: ObjectRef) -> None:
-    """Helm stores a revision in the namespace before it creates any object, so it can only adopt that one."""
+    """Mark the namespace so that the release adopts it, if it was created for releases.
+
+    Helm stores a revision in the namespace before it creates any object, so it can only adopt that namespace, not
+    create it.
+    """
     cluster, marks = await context.cluster(), marks_of(release)
     if await will_get_namespace(context, release):
         labels = dict.fromkeys((ID, MANIFEST, ENVIRONMENT)) | marks["labels"]

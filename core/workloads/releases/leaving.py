@@ -1,4 +1,4 @@
-"""One release that leaves the document: what Helm deletes and keeps, and its removal."""
+"""The removal of a release that is no longer declared, and the objects that Helm then deletes and keeps."""
 
 from __future__ import annotations
 
@@ -76,7 +76,10 @@ class Leaving:
         return REPLACED_HOOK if name in self.hooks else f"{self.name} is no longer in the document"
 
     async def password_losses(self, context: WorkloadContext, losses: Sequence[Loss]) -> list[Loss]:
-        """The history has the only other copy of a generated password, and goes with it."""
+        """The losses of generated passwords whose claims stay.
+
+        The only other copy of such a password is in the release's history, which is deleted with it.
+        """
         source = source_of(self.history)
         passwords = [part for name, live in self.deleted.items() for part in leaving_password(name, live, None, source)]
         claims = await staying_claims(context, self.manifests, losses) if passwords else []
@@ -123,7 +126,7 @@ class Leaving:
 
 
 async def find_leaving(context: WorkloadContext, name: ObjectRef) -> Leaving | None:
-    """None if there is no such release, or if it is somebody else's."""
+    """The release with the details of its removal; None if it does not exist or is somebody else's."""
     cluster = await context.cluster()
     revisions = await find_revisions(cluster, name)
     if (
@@ -149,7 +152,11 @@ async def find_leaving(context: WorkloadContext, name: ObjectRef) -> Leaving | N
 def _still_its_own(
     context: WorkloadContext, release: ObjectRef, newest: Mapping[ObjectRef, Object], live: Objects
 ) -> Objects:
-    """Without the objects that were handed over; with those that a failed revision has left out of the newest."""
+    """The live objects that still belong to the release.
+
+    Objects that were handed over are left out; those that a failed revision has omitted from the newest one are
+    included.
+    """
     declared_owners = DeclaredOwners(context)
     return {
         name: live_object
@@ -160,5 +167,5 @@ def _still_its_own(
 
 
 def _is_kept(manifest: Object) -> bool:
-    """Source: helm/helm, pkg/action/resource_policy.go."""
+    """Whether an uninstallation keeps the object (helm/helm, pkg/action/resource_policy.go)."""
     return policy_of(manifest).strip().lower() == "keep"

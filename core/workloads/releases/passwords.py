@@ -27,7 +27,7 @@ _WORD = re.compile(r"\w{4,}")
 
 @dataclass(frozen=True, slots=True)
 class Password:
-    """The `keys` of a Secret whose generated values are about to go."""
+    """The `keys` of a Secret whose generated values are about to be deleted or replaced."""
 
     secret: ObjectRef
     keys: Sequence[str]
@@ -96,7 +96,7 @@ def _texts(data: Any) -> Iterator[str]:
 async def staying_claims(
     context: WorkloadContext, manifests: Mapping[ObjectRef, Object], losses: Iterable[Loss]
 ) -> list[str]:
-    """The claims that these objects are, mount or make, as far as they exist and are not lost."""
+    """The existing claims that these objects are, mount or create, except those in `losses`."""
     cluster, lost = await context.cluster(), {loss.name for loss in losses}
     patterns = {
         (name.namespace, pattern) for name, part in manifests.items() for pattern in _claim_patterns(name, part)

@@ -39,7 +39,7 @@ def unready(live: Mapping[ObjectRef, Object]) -> dict[ObjectRef, str]:
 
 
 def applications_of(names: Iterable[ObjectRef], live: Mapping[ObjectRef, Object]) -> tuple[ApplicationStatus, ...]:
-    """The workloads among these objects; one that is to have no pods lacks none."""
+    """The statuses of the workloads among these objects. A workload that should have no pods counts as reachable."""
     workloads = (name for name in names if name.built_in in _WORKLOADS)
     return tuple(ApplicationStatus(name.name, _serves(live.get(name)), name.kind, name.namespace) for name in workloads)
 

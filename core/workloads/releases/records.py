@@ -18,13 +18,20 @@ _Fields = dict[str, msgspec.Raw]
 
 
 async def set_objects(cluster: Cluster, revision: Revision, manifests: Iterable[Object]) -> None:
-    """Helm uninstalls what the newest revision lists, whatever the live objects say (pkg/action/uninstall.go)."""
+    """Replace the objects that a revision lists.
+
+    Helm uninstalls the objects of the newest revision, whatever the live objects say (pkg/action/uninstall.go).
+    """
     text = "\n---\n".join(msgspec.json.encode(manifest).decode() for manifest in manifests)
     await _rewrite(cluster, revision, lambda _: {"manifest": text}, {})
 
 
 async def mark_failed(cluster: Cluster, revision: Revision) -> None:
-    """Helm goes on from a failed revision, whose objects and passwords stay known; it refuses a pending one."""
+    """Mark an unfinished revision as failed.
+
+    Helm refuses to continue from a pending revision, but continues from a failed one, whose objects and passwords stay
+    known.
+    """
 
     def failed(fields: _Fields) -> dict[str, Any]:
         info = msgspec.json.decode(fields["info"])
@@ -43,7 +50,11 @@ async def _rewrite(
 
 
 def _changed(entry: str, changes: Callable[[_Fields], dict[str, Any]]) -> str:
-    """Helm compresses a revision and encodes it, and so does the Secret (helm/helm, pkg/storage/driver/util.go)."""
+    """A stored revision with changed fields.
+
+    Helm compresses a revision and encodes it in base64, and the Secret encodes it again (helm/helm,
+    pkg/storage/driver/util.go).
+    """
     fields = msgspec.json.decode(gzip.decompress(base64.b64decode(base64.b64decode(entry))), type=decodable(_Fields))
     changed = msgspec.json.encode({**fields, **changes(fields)})
     return base64.b64encode(base64.b64encode(gzip.compress(changed))).decode()

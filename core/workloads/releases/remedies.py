@@ -1,4 +1,4 @@
-"""What helps after Helm has failed."""
+"""Advice and commands for the user after Helm has failed."""
 
 from __future__ import annotations
 
@@ -18,18 +18,18 @@ SKIP_HOOKS = "gondolier.io/skip-hooks"
 """Label with which a user lets a removal go without the release's hooks."""
 
 _NOT_ADOPTED = "cannot be imported into the current release"
-"""Source: helm/helm, pkg/action/validate.go, `existingResourceConflict`."""
+"""Helm's error for an object that it cannot adopt (helm/helm, pkg/action/validate.go, `existingResourceConflict`)."""
 
 
 def with_fix(trouble: Trouble, fix: str) -> Trouble:
-    """An error of Helm with a fix, and without its place, which the step names already; any other as it is."""
+    """A Helm error with this fix and without its `where`, which the step already names. Other errors are unchanged."""
     return type(trouble)(trouble.what, fix=fix) if is_from_helm(trouble) else trouble
 
 
 async def handover_fix(
     context: WorkloadContext, release: ObjectRef, objects: Iterable[ObjectRef], trouble: Trouble
 ) -> str:
-    """How a release gets the objects that Helm refuses to adopt; "" after any other error."""
+    """Advice on how to hand over the objects that Helm refuses to adopt; "" after any other error."""
     if _NOT_ADOPTED not in trouble.what:
         return ""
     # Helm does not check the definitions in a chart's `crds/`.
@@ -40,7 +40,10 @@ async def handover_fix(
 
 
 def log_hint(context: WorkloadContext, hooks: Mapping[ObjectRef, Object], trouble: Trouble) -> str:
-    """Where the output of a failed hook is; "" after any other error. Helm 3 does not always name the hook."""
+    """A hint with the commands that show a failed hook's output; "" after any other error.
+
+    Helm 3 does not always name the hook.
+    """
     waited_for = [name for name in hooks if name.built_in in MAY_FAIL]
     suspects = [name for name in waited_for if name.name in trouble.what]
     if not suspects and any(word in trouble.what for word in ("pre-", "post-", "timed out")):

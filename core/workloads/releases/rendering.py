@@ -79,9 +79,10 @@ async def read_hooks(release: Release) -> dict[ObjectRef, Object]:
 
 
 async def render_in_cluster(request: Request, cluster: Cluster, *, upgrade: bool, is_ready: bool) -> Rendered:
-    """Render as nearly like the run as the cluster allows now; `is_ready` is whether Helm would upgrade the release.
+    """Render a release as closely to the real run as the cluster now allows.
 
-    An earlier step may still define a kind, or remove an object that is in the way.
+    `is_ready` is whether Helm would upgrade the release. An earlier step may still define a kind, or remove an object
+    that is in the way.
     """
 
     async def without_cluster() -> Rendered:

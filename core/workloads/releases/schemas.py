@@ -18,7 +18,7 @@ _BUILT_IN = re.compile(r"https?://json-schema\.org/(draft-0[467]/|draft/(2019-09
 """The dialects that Helm knows without loading them."""
 
 _MOST_BYTES, _MOST_LEVELS = 32 << 20, 8
-"""What is larger or deeper is not examined, and counts as referring outside."""
+"""The limits of size and nesting. Anything larger or deeper is not examined, and counts as referring outside."""
 
 
 def refers_outside(archive: Path) -> bool:

@@ -26,7 +26,11 @@ from core.workloads.releases.records import mark_failed
 from core.workloads.releases.remedies import label_command
 
 _FLAGS = {"install": "--replace", "upgrade": "--reset-values"}
-"""One takes the name of a failed release. Without the other, a release without values would keep its former ones."""
+"""The extra flag of each action.
+
+`--replace` reuses the name of a failed release; without `--reset-values`, a release without values would keep its
+former ones.
+"""
 
 
 def helm_seconds(release: HelmRelease) -> float:
@@ -66,7 +70,7 @@ def _basis(installed: Installed | None) -> int | None:
 
 
 async def _next_revision(context: WorkloadContext, cluster: Cluster, name: ObjectRef, report: Report) -> int:
-    """The number of the revision to come; one that a killed run left unfinished is marked as failed first."""
+    """The number of the next revision. A revision that a killed run left unfinished is first marked as failed."""
     revisions = await find_revisions(cluster, name)
     if revisions and (newest := revisions[0]).is_unfinished:
         refuse_foreign_revision(context, name, newest)

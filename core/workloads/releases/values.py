@@ -44,7 +44,7 @@ def blind_values(release: HelmRelease, charts: Charts) -> Table:
 
 
 def _placeholder(source: str | None) -> str:
-    """A plain word, which any template can take; it changes with the place of the secret."""
+    """The placeholder for a secret: a plain word, which any template accepts. It changes with the secret's source."""
     return f"{_PLACEHOLDER}{hashlib.sha256(str(source).encode()).hexdigest()[:8]}"
 
 
@@ -72,7 +72,10 @@ def texts_at(values: Table, paths: Iterable[Path]) -> Iterator[tuple[Path, str]]
 
 
 def error_secrets(tables: list[Table], paths: set[Path]) -> KnownSecrets:
-    """What Helm's errors must not repeat, in any case of letters: they reach reports, the journal and the webhook."""
+    """The secrets that Helm's errors must not repeat, also in upper or lower case.
+
+    The errors reach reports, the journal and the webhook.
+    """
     secrets = [*distinctive_secrets(tables), *(text for table in tables for _, text in texts_at(table, paths))]
     return KnownSecrets(form for secret in secrets for form in (secret, secret.lower(), secret.upper()))
 

@@ -118,7 +118,10 @@ async def _save(connection: Connection, directory: str, archive: ZipFile, name: 
 
 
 async def _in_thread(write: Callable[[], object]) -> None:
-    """A bucket may take long; the archive must not be closed under a write that is cancelled."""
+    """Run a write in a thread, since a bucket may be slow.
+
+    A cancellation waits for the write to end, so that the archive is not closed during it.
+    """
     writing = asyncio.ensure_future(asyncio.to_thread(write))
     try:
         await asyncio.shield(writing)

@@ -143,7 +143,10 @@ def _check_flavor_and_image(components: Components, provider: OpenStack) -> Iter
 
 
 def _check_public_addresses(components: Components) -> Iterator[Contradiction]:
-    """A control plane's floating address is in its certificate and in kubeconfigs, so it does not follow its roles."""
+    """Find clusters whose control planes are the gateways, but lack the floating addresses that gateways get.
+
+    A control plane's floating address is in its certificate and in kubeconfigs, so it cannot change with its roles.
+    """
     for index, cluster in enumerate(components):
         if not isinstance(cluster, KubernetesCluster) or cluster.gateways.count or cluster.gateways.address:
             continue
