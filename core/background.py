@@ -34,7 +34,7 @@ from core.support.gc_tuning import tune_garbage_collection
 
 
 class _AnsweringPrinter(PlainPrinter):
-    """Also tells the program that has started this one."""
+    """A printer that also sends each line, as JSON, to the process that started this one."""
 
     def __init__(self, answers: IO[bytes]) -> None:
         super().__init__()
@@ -61,7 +61,7 @@ async def _run(environment: str, caller: str, order: Order, printer: PlainPrinte
 
 
 async def _run_job(environment: str, caller: str, order: Order, printer: PlainPrinter) -> Ending:
-    # With prompts, as at a terminal, nothing is lost that was not accepted.
+    # Passing prompts makes the run behave as at a terminal: it causes no loss that was not accepted.
     async with open_for_command(Prompts(_refuse_secret, _accept_nothing), caller=caller) as backend:
         work = JOBS[order.work.action](backend, environment, order, printer)
         return await _runner().run(work, backend.foreground.cancel)

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 def open_for_command(
     prompts: Prompts | None, *, local: bool = False, caller: str | None = None
 ) -> AbstractAsyncContextManager[BackendApi]:
-    """The backend for one command, if `local` without a server."""
+    """Open the backend for one command; with `local`, it uses no server."""
     return _backend_class(local=local).open(caller, prompts)
 
 

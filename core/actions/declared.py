@@ -107,7 +107,7 @@ def _require_cluster(selection: Selection) -> str | None:
 
 
 def _require_applications(selection: Selection) -> str | None:
-    """Looking at them is possible during a run, too."""
+    """Why there are no applications to inspect, or None. A run in progress is no obstacle to inspecting them."""
     component = _component(selection)
     if component.kind == "DockerStandaloneHost" and component.replicas == 0:
         return f"{component.name} has no applications"
@@ -156,7 +156,7 @@ DECLARED: tuple[Action, ...] = (
     Action("restart-containers", "Restart containers", _POD | _HOST, "changes", _require_containers),
     Action("recreate-containers", "Recreate containers", _HOST, "destroys", _require_containers),
 )
-"""Those that the command line and a server start by their name alone."""
+"""The actions that the command line and a server start by their name alone."""
 
 INTERACTIVE: tuple[Action, ...] = (
     Action("upgrade", "Upgrade Kubernetes", _ENVIRONMENT | {"cluster"}, "changes", _require_cluster, "U"),
@@ -168,7 +168,7 @@ INTERACTIVE: tuple[Action, ...] = (
     Action("stats", "Container stats", _HOST, "none", _require_applications, "v", shows=True),
     Action("container-shell", "Container shell", _HOST - {"host"}, "none", _require_applications, "s", shows=True),
 )
-"""Those that ask for a value, or show something."""
+"""The actions that ask for a value or show something."""
 
 SCALING_OF = {"set-workers": "scale-workers", "set-gateways": "scale-gateways", "set-replicas": "scale-pod"}
-"""Setting a count repeats this action, with "-up" or "-down"."""
+"""For each action that sets a count, the scaling action that it repeats, without the "-up" or "-down"."""

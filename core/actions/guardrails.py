@@ -18,7 +18,7 @@ _SENSITIVE = frozenset({"shell", "attach", "forward", "copy-from", "reveal", "co
 """Actions that change nothing by themselves, and can nevertheless be guarded."""
 
 _SAME_AS = {"container-shell": "shell", "passwords": "reveal"}
-"""Actions on components, and the action on live objects whose rules they follow."""
+"""Maps actions on components to the action on live objects whose guardrails they follow."""
 
 _DELETING = frozenset({"recreate", "recreate-pod", "uninstall", "command"})
 """Actions that delete their own target, so that a rule about `delete` applies to them."""

@@ -20,13 +20,13 @@ PINNED_NAME = "gondolier-server"
 """A name in a server's own certificate, by which clients verify it at whatever address they reach it."""
 
 USER_AGENT = "gondolier"
-"""Cloudflare answers that of Python's urllib with 403 (jpadilla/pyjwt#1121)."""
+"""Replaces the user agent of Python's urllib, which Cloudflare answers with 403 (jpadilla/pyjwt#1121)."""
 
 DISCOVERY = "/.well-known/openid-configuration"
 DEVICE_GRANT = "urn:ietf:params:oauth:grant-type:device_code"
 
 ANY_PORT = "http://127.0.0.1/"
-"""The default redirect address; a client adds a free port to one that has none."""
+"""The default redirect address. A client adds a free port to an address that has none."""
 
 COUNT_ACTIONS = ("set-workers", "set-gateways", "set-replicas")
 
@@ -49,9 +49,9 @@ class Permission:
 
 @dataclass(frozen=True, slots=True)
 class Identity:
-    """A caller, with what the server's settings allow it now; its login ends at `expires`.
+    """A caller and the rights that the server's settings give it now.
 
-    `person` is who has started a job, as its CI system names them.
+    Its login ends at `expires`. For a CI job, `person` is the user who started it, as the CI system names them.
     """
 
     name: str
@@ -63,7 +63,7 @@ class Identity:
 
 
 def describe_rights(identity: Identity) -> str:
-    """The roles and where they hold, in a line."""
+    """The caller's roles and the environments they apply to, in one line."""
     rights = [
         f"{' and '.join(permission.actions) or permission.role} in {', '.join(permission.environments)}"
         for permission in identity.permissions

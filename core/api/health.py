@@ -1,4 +1,4 @@
-"""The health of an environment: the one answer that follows from its conditions, for every place that shows it."""
+"""Derives an environment's health from its conditions, so that every place that shows it gives the same answer."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus,
 from core.support.lazy_dataclasses import dataclass
 
 REACHABLE = "Reachable"
-"""The condition of an application whose pods are ready, but out of reach; it is there only while it is false."""
+"""The condition type for an application whose pods are ready but cannot be reached. It is present only while false."""
 NOT_CHECKED = "not checked yet"
 _WORST_FIRST: tuple[Health, ...] = ("down", "degraded", "unknown", "well")
 _OF_OUTAGES = ("Unreachable", "QuorumLost", "NotDeployed")
@@ -19,7 +19,7 @@ _OF_SUMMARIES = ("AllConditionsHold", "ConditionsMissing", "NotLooked", "BeingCr
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """A health with its cause, and the component that has it."""
+    """A health value with its cause and the affected component."""
 
     health: Health
     cause: str = ""
@@ -27,7 +27,10 @@ class Verdict:
 
 
 def with_health(status: EnvironmentStatus) -> EnvironmentStatus:
-    """The status with what follows from its components together; one that has a health keeps it."""
+    """The status with its overall health derived from its components.
+
+    A status that already has a health is unchanged.
+    """
     if status.cause or status.health != "unknown":
         return status
     by_name = {component.name: component for component in status.components}
@@ -37,14 +40,14 @@ def with_health(status: EnvironmentStatus) -> EnvironmentStatus:
 
 
 def verdict_of(status: EnvironmentStatus) -> Verdict:
-    """The worst fault; of several, that of the component declared first."""
+    """The verdict for the environment's worst fault. Among equal faults, the component declared first wins."""
     if not status.deployed:
         return Verdict("unknown", status.trouble or "it is not deployed")
     if status.trouble:
         return Verdict("unknown", status.trouble)
     own = [Verdict("degraded", condition.message) for condition in status.conditions if condition.status != "True"]
     verdicts = [*(verdict for component in status.components for verdict in _faults(component)), *own]
-    # An outage of an application says more than that of the machine below it.
+    # An application's outage is more informative than the outage of the machine that runs it.
     return min(verdicts, key=_urgency, default=Verdict("well"))
 
 
@@ -67,7 +70,10 @@ def _faults(component: ComponentStatus) -> Iterator[Verdict]:
 
 
 def _silence(cluster: ComponentStatus) -> str:
-    """A dead machine is silent before Kubernetes gives up on it, and that says more than what follows from it."""
+    """Name the machines that do not answer and the applications with all replicas there, or return "".
+
+    A dead machine stops answering before Kubernetes gives up on it, and this explains more than the consequences do.
+    """
     silent = [node for node in cluster.nodes if node.answers is False and node.impact]
     names = [name for node in silent if node.impact for name in (*node.impact.stopping, *node.impact.restarting)]
     replicas = f", where all replicas of {', '.join(names)} are" if names else ""
@@ -75,7 +81,7 @@ def _silence(cluster: ComponentStatus) -> str:
 
 
 def condition_health(component: ComponentStatus, condition: ConditionStatus) -> Health:
-    """What one condition means for its component; a notice is no fault."""
+    """The health that one condition implies for its component. A mere notice does not count as a fault."""
     if condition.status == "True":
         return "well"
     if condition.status == "Unknown" and not (condition.type == "GatewaysServing" and _has_lost_gateway(component)):
@@ -99,12 +105,15 @@ def own_conditions(component: ComponentStatus) -> list[ConditionStatus]:
 
 
 def unmet_conditions(component: ComponentStatus) -> list[ConditionStatus]:
-    """The conditions that say what is wrong."""
+    """The component's conditions that are not true, without those that only summarize others."""
     return [condition for condition in own_conditions(component) if condition.status != "True"]
 
 
 def failing_gateways(cluster: ComponentStatus) -> list[NodeStatus]:
-    """The gateways that are not known to serve; HAProxy outlives its kubelet, so the condition decides."""
+    """The gateways that are not known to be serving.
+
+    The condition `GatewaysServing` decides, because HAProxy keeps running without the kubelet.
+    """
     serving = next((condition for condition in cluster.conditions if condition.type == "GatewaysServing"), None)
     if serving is None or serving.status == "True":
         return []
@@ -135,7 +144,7 @@ def _obstacle(component: ComponentStatus, cluster: ComponentStatus) -> Condition
 
 
 def impact_parts(impact: Impact) -> dict[str, str]:
-    """What is lost, by the word for its kind; empty if nothing is."""
+    """The losses of an impact as texts, keyed by a label for their kind; empty if there are none."""
     parts = {
         "control": [*["the API"] * impact.api, *["etcd's quorum"] * impact.quorum],
         "addresses": impact.addresses,
@@ -147,6 +156,6 @@ def impact_parts(impact: Impact) -> dict[str, str]:
 
 
 def impact_text(impact: Impact) -> str:
-    """What is lost, in one line."""
+    """The losses of an impact, in one line."""
     parts = impact_parts(impact).items()
     return "; ".join(names if label == "control" else f"{label}: {names}" for label, names in parts) or "nothing"

@@ -27,7 +27,7 @@ class ConditionStatus:
 
 @dataclass(frozen=True, slots=True)
 class Impact:
-    """What a machine's death takes with it.
+    """The applications, data and services that are lost if a machine fails.
 
     `restarting` applications have all their replicas there, and start again on another machine; `stopping` ones do not.
     `data` are local volumes, `addresses` those of published ports that no other machine takes over.

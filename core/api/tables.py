@@ -47,7 +47,7 @@ class TableQuery:
     columns: tuple[PathColumn, ...] = ()
     owner: str = ""
     through_replica_sets: bool = False
-    """Whether the owner owns them through ReplicaSets with the same labels, as a Deployment does."""
+    """Whether `owner` owns the objects indirectly, through ReplicaSets with the same labels, as a Deployment does."""
     names: tuple[str, ...] = ()
 
 

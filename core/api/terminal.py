@@ -1,4 +1,4 @@
-"""An interactive session, wherever it runs."""
+"""The interface of an interactive terminal session, local or remote."""
 
 from __future__ import annotations
 

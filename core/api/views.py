@@ -126,7 +126,7 @@ class Usage:
     nodes: Mapping[str, tuple[UsagePoint, ...]] = field(default_factory=dict)
     pods: Mapping[str, tuple[UsagePoint, ...]] = field(default_factory=dict)
     containers: Mapping[str, tuple[UsagePoint, ...]] = field(default_factory=dict, kw_only=True)
-    """By "namespace/pod/container"."""
+    """The usage history of each container, keyed by "namespace/pod/container"."""
 
 
 @dataclass(frozen=True, slots=True)

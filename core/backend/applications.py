@@ -74,7 +74,7 @@ class Applications:
 
     async def passwords(self, environment: str, place: str) -> dict[str, str]:
         async with self._records.context(self._records.deployed(environment), interactive=False) as context:
-            # Only the context's document has the variables of catalogue entries.
+            # Use the context's document: only it has the variables of catalogue entries.
             host, chosen = self._records.application_host(context.environment, place)
             self._records.refuse_guarded("passwords", environment, place)
             resolver = Resolver(value_sources(context), host, generate=False)

@@ -1,4 +1,4 @@
-"""What the local backend and a team's have in common: opening, closing, and the parts for live clusters."""
+"""The base class of the local and the team backend: opening, closing, and the parts for live clusters."""
 
 from __future__ import annotations
 
@@ -154,7 +154,10 @@ class BaseBackend(ABC):
 
     @cached_property
     def proposals(self) -> Proposals:
-        """Logs in from this computer also for a team, because the user's keys and known_hosts are here."""
+        """The part that proposes first documents.
+
+        It logs in to machines from this computer even for a team, because the user's keys and known_hosts are here.
+        """
         from core.backend.proposals.service import Proposals
 
         return Proposals(self.documents, self.environments, self._is_local)
@@ -163,7 +166,7 @@ class BaseBackend(ABC):
         """Whether a document with this name is saved in the home, not on a server."""
         return True
 
-    # What they need of the home.
+    # The parts that depend on the home, which subclasses provide.
 
     @property
     @abstractmethod

@@ -50,7 +50,7 @@ class GuardState(GuardsApi, Protocol):
         ...
 
     async def guardrails_in(self, places: Iterable[str]) -> Guardrails:
-        """The guardrails that hold for these places now. Raises `Trouble` if their server does not say."""
+        """The guardrails that apply to these places now. Raises `Trouble` if their server does not provide them."""
         ...
 
     async def status(self, place: str) -> EnvironmentStatus:

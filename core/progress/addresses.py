@@ -1,4 +1,4 @@
-"""The addresses with which a run ends."""
+"""Selects the addresses that are shown at the end of a run."""
 
 from __future__ import annotations
 
@@ -22,12 +22,12 @@ def widest_endpoints(statuses: Iterable[EndpointStatus]) -> list[Endpoint]:
 
 
 def endpoint_of(status: EndpointStatus) -> Endpoint:
-    """An endpoint as the model has it, with its URL."""
+    """Convert an endpoint's status to the model's `Endpoint`, which knows its URL."""
     scopes = Scope(status.scope), Scope(status.port_scope)
     place = status.component, status.application, status.address, status.port
     return Endpoint(*place, *scopes, status.container_port, Protocol(status.protocol.upper()))
 
 
 def owner_of(endpoint: Endpoint) -> str:
-    """The application with its component."""
+    """The name of an endpoint's application, with its component."""
     return f"{endpoint.component}/{endpoint.application}"

@@ -42,7 +42,10 @@ _UNKNOWN_KIND = StepKind(OTHER, "unknown step")
 _REMINDER = ": still running after "
 """Part of the engine's line about a slow step, which does not say what the step waits for."""
 _UNFINISHED, _RETRIED = re.compile(r": (skipped|failed): "), re.compile(r"; retrying in [\d.]+ s$")
-"""The engine's lines about a step that failed or did not start; that of a cancelled one says what is incomplete."""
+"""Patterns for the engine's lines about a step that failed, was skipped or is retried.
+
+The line of a cancelled step is not matched, because it says what is incomplete.
+"""
 
 
 @dataclass(slots=True)
@@ -265,7 +268,7 @@ class RunView:
 
 
 def is_notable(line: ReportLine) -> bool:
-    """Whether a line is a warning or an error that neither the stages nor the run's outcome tell."""
+    """Whether a line is a warning or an error that neither the stages nor the run's outcome already show."""
     if not line.about:
         return line.level == "warning"
     is_outcome = line.text.startswith(f"{line.target}: ") and _UNFINISHED.search(line.text)

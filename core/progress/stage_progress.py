@@ -1,4 +1,4 @@
-"""How far each stage of a run is."""
+"""Computes the progress of each stage of a run."""
 
 from __future__ import annotations
 

@@ -42,7 +42,10 @@ class Attachments:
         return _decoded(row["content"]) if row else None
 
     def of_any_environment(self, digest: str) -> Content | None:
-        """Only for a home that has one user: whoever may see a document knows its digests, but not their content."""
+        """The content with this digest in any environment, or None.
+
+        Use it only in a home with a single user: whoever may see a document knows its digests, but not their content.
+        """
         row = self._database.row("SELECT content FROM attachments WHERE digest = ? LIMIT 1", (digest,))
         return _decoded(row["content"]) if row else None
 
@@ -53,7 +56,7 @@ class Attachments:
             connection.executemany(_INSERT, ((owner, digest, zlib.compress(data)) for digest, data in contents.items()))
 
     def copy(self, source: str, environment: str, document: str) -> None:
-        """Give an environment what another one has for the digests of a document."""
+        """Copy the attachments whose digests a document names from the `source` environment to another."""
         with self._database.transaction() as connection:
             ids = {"source": self._environments.require(source).id, "id": self._environments.require(environment).id}
             connection.execute(_COPY, ids | {"document": document})

@@ -83,7 +83,7 @@ class Operations:
         return number
 
     def end(self, id: int, result: OperationResult, text: str, error: str) -> None:
-        """Record the result of an operation, and its environment if it has created that."""
+        """Record the result of an operation, and the id of its environment if the operation has created it."""
         with self._database.transaction() as connection:
             connection.execute(_END, (self._clock(), result, text, error, id))
             connection.execute(_SET_ORIGIN, (id,))
@@ -103,7 +103,7 @@ class Operations:
         return {row[0] for row in self._database.rows(query, (environment, user))}
 
     def last_of_any_origin(self, environment: str) -> OperationRecord | None:
-        """The last operation at a time when an environment had this name."""
+        """The last operation on any environment, current or former, that had this name."""
         query = "SELECT * FROM operations WHERE environment = ? AND origin != '' ORDER BY started DESC LIMIT 1"
         row = self._database.row(query, (environment,))
         return _record(row) if row else None

@@ -27,7 +27,7 @@ class Surroundings:
     """Whether all environments are one user's, so that they may share stored files, charts and Helm's logins."""
 
     computer = "this computer"
-    """What a message calls the computer that deploys."""
+    """The name that messages use for the computer that deploys."""
 
     is_blind = False
     """Whether a plan is for somebody who may not read the environment's secrets."""

@@ -96,7 +96,7 @@ def read_rows(content: bytes) -> dict[str, list[Row]]:
 
 def _new_operations(connection: sqlite3.Connection, operations: Sequence[Row]) -> list[Row]:
     """The operations that do not exist yet; some may, because operations outlive their environment."""
-    # A migration cannot tell the origin of those whose environment is in the trash.
+    # Set the origins first: a migration cannot tell them for operations whose environment is in the trash.
     connection.executemany(_SET_ORIGIN, operations)
     existing = _without_ids([dict(row) for row in connection.execute("SELECT * FROM operations")])
     return [row for row in _without_ids(operations) if row not in existing]

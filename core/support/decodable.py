@@ -18,7 +18,7 @@ _EXAMINED: set[object] = set()
 
 
 def decodable(target: T) -> T:
-    """The same type, once msgspec has examined all of it."""
+    """Return the type after msgspec has examined all of it, so that any thread can decode it safely."""
     if target not in _EXAMINED:
         with _EXAMINING:
             msgspec.msgpack.Decoder(target)

@@ -22,12 +22,12 @@ _OPTIONS_FOR: Mapping[str, Mapping[str, bool]] = {
     "__eq__": {"eq": True},
     "__hash__": {"unsafe_hash": True},
 }
-"""The options that make each method."""
+"""For each method, the options of `dataclass` that generate it."""
 
 
 @dataclasses.dataclass(frozen=True, slots=True)
 class _Template:
-    """Has what all records share: the options, which subclasses and pydantic read, and the methods for copies."""
+    """Holds what all records share: the options, which subclasses and pydantic read, and the methods for copies."""
 
 
 def _refuse_change(record: object, name: str, value: object = None) -> NoReturn:
@@ -39,7 +39,7 @@ _SHARED |= {"__setattr__": _refuse_change, "__delattr__": _refuse_change}
 
 
 class _LazyMethod:
-    """Replaces itself with the method; `declare` returns the class as it was written."""
+    """A descriptor that replaces itself with the real method on first use. `declare` returns the class as written."""
 
     def __init__(self, owner: type, name: str, declare: Callable[[], type]) -> None:
         self._owner, self._name, self._declare = owner, name, declare
@@ -55,7 +55,7 @@ class _LazyMethod:
 
 
 def _is_plain(record: Any) -> bool:
-    """Whether its constructor only stores positional arguments."""
+    """Whether a record's constructor only stores positional arguments."""
     fields = dataclasses.fields(record)
     positional = record.__match_args__ == tuple(field.name for field in fields)
     has_factory = any(field.default_factory is not dataclasses.MISSING for field in fields)
@@ -86,7 +86,10 @@ def _lazy_record(cls: type) -> type:
 
 
 def _dataclass(cls: type | None = None, /, **options: bool) -> Any:
-    """Other options, inherited fields and own special methods are left to the standard decorator."""
+    """A `dataclass` decorator that compiles the methods of records lazily.
+
+    Classes with other options, inherited fields or their own special methods are left to the standard decorator.
+    """
     if cls is None:
         return partial(_dataclass, **options)
     if options != _RECORD or dataclasses.is_dataclass(cls) or vars(cls).keys() & {*_OPTIONS_FOR, *_SHARED}:

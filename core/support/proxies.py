@@ -1,4 +1,4 @@
-"""The proxy and the login that the environment names for a URL, for every HTTP client.
+"""Finds the proxy and the login that the environment names for a URL, for every HTTP client.
 
 Python ignores networks such as 10.0.0.0/8 in $NO_PROXY; kubectl honours them (golang.org/x/net/http/httpproxy).
 """
@@ -27,7 +27,7 @@ def proxy_for(url: str) -> str | None:
 
 
 def through_proxy(url: str) -> str:
-    """Words for a message that name the URL's proxy without its password; "" if it has none."""
+    """A phrase for messages that names the URL's proxy without its password; "" if there is no proxy."""
     proxy = proxy_for(url)
     return f" through the proxy {proxy.partition('://')[2].rpartition('@')[2].rstrip('/')}" if proxy else ""
 
@@ -49,7 +49,7 @@ def _network(text: str) -> IPv4Network | IPv6Network | None:
 
 
 class Proxies(ProxyHandler):
-    """For urllib."""
+    """A proxy handler for urllib that also honours the networks in $NO_PROXY."""
 
     def proxy_open(self, req: Request, proxy: str, type: str) -> Any:
         return None if is_in_no_proxy_network(req.full_url) else super().proxy_open(req, proxy, type)

@@ -1,4 +1,4 @@
-"""Words of messages: the name that a user may have meant, and nouns after numbers."""
+"""Helpers for messages: suggestions for mistyped names, and plurals after numbers."""
 
 from __future__ import annotations
 

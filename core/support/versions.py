@@ -11,7 +11,10 @@ FIRST = "0.3.0"
 """The first release with a server, and the only one that does not name itself."""
 
 OLDEST_CLIENT = "0.3.0"
-"""Raise it when answers change so that an earlier client would misread them; never above the last release."""
+"""The oldest client release that a server accepts.
+
+Raise it when answers change so that an earlier client would misread them, but never above the last release.
+"""
 
 
 @cache
@@ -22,7 +25,7 @@ def own_version() -> str:
 
 
 def is_older(first: str, second: str) -> bool:
-    """By major and minor version: a patch release does not change the API."""
+    """Whether `first` is older than `second` by major and minor version; a patch release does not change the API."""
     return _numbers(first) < _numbers(second)
 
 
@@ -31,7 +34,7 @@ def _numbers(version: str) -> list[int]:
 
 
 def describe_difference(server: str) -> str:
-    """Which side is to be upgraded; "" if neither is."""
+    """A hint that says whether to upgrade the server or this computer; "" if neither needs it."""
     own = own_version()
     behind = "the server" if is_older(server, own) else "this computer" if is_older(own, server) else ""
     return f"the server has Gondolier {server} and this computer {own}, so upgrade {behind}" if behind else ""

@@ -38,7 +38,7 @@ class ConsoleApplicationsApi(Protocol):
 
 
 class ApplicationsApi(ConsoleApplicationsApi, Protocol):
-    """With the logs as the command line prints them."""
+    """The console's interface for applications, plus their logs as the command line prints them."""
 
     def logs(
         self, environment: str, place: str, follow: bool = True, *, since: float | None = None, tail: int | None = None

@@ -114,7 +114,9 @@ class DocumentsApi(Protocol):
         ...
 
     async def discard(self, environment: str, author: str = "") -> None:
-        """Delete the user's draft or that of `author`; an environment that was never deployed goes with its last.
+        """Delete the user's draft, or that of `author`.
+
+        An environment that was never deployed is deleted with its last draft.
 
         Raises:
             Refusal: there are only drafts of other users. NotFound: the author has none.

@@ -28,7 +28,7 @@ class IndexApi(Protocol):
     """
 
     def summaries(self) -> Sequence[EnvironmentSummary]:
-        """Every environment, by name. Raises `Trouble` if the server does not list its own."""
+        """Every environment, by name. Raises `Trouble` if the server's environments cannot be listed."""
         ...
 
     def environments(self) -> Sequence[str]: ...

@@ -22,7 +22,10 @@ class Printer(Protocol):
 
 @runtime_checkable
 class StagePrinter(Printer, Protocol):
-    """Gets a run's events or its record in place of its lines; `line` gets what is reported outside runs."""
+    """A printer that receives a run's events or record instead of its report lines.
+
+    `line` receives only the messages that are reported outside runs.
+    """
 
     def event(self, event: Event) -> None:
         """Take the next event of a live run, on any thread."""

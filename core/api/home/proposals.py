@@ -11,7 +11,7 @@ Level = Literal["info", "warning", "error"]
 
 @dataclass(frozen=True, slots=True)
 class ProposalRequest:
-    """What the user has said beforehand; the rest is found or asked for.
+    """The answers that the user gives in advance; everything else is detected or asked for.
 
     It has either SSH `destinations` or a `cloud`. `fingerprints` are those of host keys that the user trusts. `domain`
     is "" for none. An `acme_email` accepts the certificate authority's terms. `settings` are further fields as text,
@@ -46,7 +46,7 @@ class Finding:
 
     @property
     def line(self) -> str:
-        """The text as it stands below its subject."""
+        """The finding's text as it is printed below its subject."""
         return self.text if self.level == "info" else f"{self.level}: {self.text}"
 
 
@@ -78,10 +78,10 @@ class Sources:
 
 
 class ProposalsApi(Protocol):
-    """Uses no database, so it runs on the caller's loop, as its callbacks do."""
+    """Proposes first documents. It uses no database, so it runs on the caller's event loop, as do its callbacks."""
 
     async def sources(self) -> Sources:
-        """What this computer's files name; nothing is contacted."""
+        """The hosts and clouds that this computer's configuration files name. Nothing is contacted."""
         ...
 
     async def propose(self, request: ProposalRequest, show: Show, ask: Ask | None = None) -> str:

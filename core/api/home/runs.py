@@ -136,7 +136,7 @@ class RunsApi(Protocol):
         ...
 
     async def action_steps(self, environment: str, place: str, action: str, count: int | None) -> Sequence[PlanStep]:
-        """What `act` would do, or with a count `set_count`; changes nothing."""
+        """The steps that `act` would take, or `set_count` if a count is given. Nothing is changed."""
         ...
 
     async def set_count(

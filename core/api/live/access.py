@@ -15,7 +15,7 @@ class AccessRule:
 
     @property
     def allowed(self) -> str:
-        """The verbs for people, with the names that they are limited to."""
+        """The allowed verbs, for display, with the object names that they are limited to."""
         verbs = "everything" if "*" in self.verbs else " ".join(self.verbs)
         return f"{verbs} (only {', '.join(self.names)})" if self.names else verbs
 

@@ -1,4 +1,4 @@
-"""The kinds of tables that no server has: their rows are derived from objects of other kinds."""
+"""Table kinds that no API server provides: their rows are derived from objects of other kinds."""
 
 from __future__ import annotations
 
@@ -19,4 +19,4 @@ PERMISSIONS = Kind("Permission", "permissions-of", f"{GROUP}/v1", namespaced=Fal
 DERIVED = {kind.resource: kind for kind in (CONTAINERS, WORKLOADS, USERS, GROUPS, PERMISSIONS)}
 
 SERVICE_ACCOUNT_USER = "system:serviceaccount:"
-"""With "NAMESPACE:NAME", the user name of a service account."""
+"""The prefix of a service account's user name, which continues with "NAMESPACE:NAME"."""

@@ -79,7 +79,7 @@ async def _attachment(named: NamedPath, file: Path | None) -> Attachment:
 
 
 def _as_text(name: str) -> str:
-    """The name of a file may have any bytes, but only text can be sent to a server."""
+    """A file name with undecodable bytes escaped, because only text can be sent to a server."""
     return os.fsencode(name).decode(errors="backslashreplace")
 
 
@@ -176,7 +176,10 @@ class _Reader:
 
 
 def _target(entry: Path) -> Path:
-    """Where links lead; for a loop, `Path.resolve` raises no `OSError` before Python 3.13."""
+    """The path with its symbolic links resolved; a link loop raises `OSError`.
+
+    `Path.resolve` does not raise that error for a loop before Python 3.13.
+    """
     try:
         return Path(os.path.realpath(entry, strict=True))
     except OSError as error:

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from core.store.buckets.path import Location
 
 SNAPSHOT_PREFIX = "server:"
-"""Begins "server:ENVIRONMENT/NAME", which names a snapshot or a backup on the server in place of a file."""
+"""The prefix of "server:ENVIRONMENT/NAME", which names a snapshot or a backup on the server instead of a file."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -99,7 +99,7 @@ class ConsoleTeamApi(Protocol):
         ...
 
     def report(self, environment: str, number: int) -> AsyncIterator[ReportLine | Task]:
-        """A task's report from its beginning, and at last the task as it has ended."""
+        """Yield a task's report lines from the beginning, and finally the finished task."""
         ...
 
     async def cancel_task(self, environment: str, number: int) -> Task: ...
@@ -112,7 +112,7 @@ class ConsoleTeamApi(Protocol):
 
 
 class TeamApi(ConsoleTeamApi, Protocol):
-    """The same with the calls that only commands and jobs make."""
+    """The console's team interface, plus the calls that only commands and jobs make."""
 
     async def plan_file(
         self, environment: str, document: DocumentFile, take_over: Collection[str] = (), only: Collection[str] = ()

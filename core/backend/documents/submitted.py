@@ -34,9 +34,10 @@ class CheckedDocument:
 def check_document(
     store: Store, text: str, file: str, attachments: Attachments | None, *, source: str = ""
 ) -> CheckedDocument:
-    """Raises `DocumentError` with the mistakes of the document or, if it has none, with those of its files.
+    """Validate a document and its attachments, and return it with their digests.
 
-    Its digests are those of its own environment, or of the `source` that it is a clone of.
+    Raises `DocumentError` with the mistakes of the document or, if it has none, with those of its files. Digests are
+    looked up in the document's own environment, or in the `source` that it is a clone of.
     """
     if problems := placeholder_problems(text, file):
         raise DocumentError(problems)

@@ -42,7 +42,7 @@ def _options(access: Access, known_hosts: Path) -> list[str]:
 
 
 def _quoted(path: Path) -> str:
-    """A path as ssh_config(5) reads it: spaces would split it, and "%" begins a token."""
+    """Quote a path for ssh_config(5), where spaces would split it and "%" begins a token."""
     escaped = str(path).replace("\\", "\\\\").replace('"', '\\"').replace("%", "%%")
     return f'"{escaped}"'
 
@@ -51,7 +51,7 @@ def _ssh_arguments(access: Access, known_hosts: Path) -> list[str]:
     configuration = [] if access.ssh_config else ["-F", "none"]
     words = ["ssh", *configuration, *_options(access, known_hosts), "-p", str(access.port)]
     if access.jump is not None:
-        # ssh expands the tokens in this command once, and those of the inner one must be left.
+        # ssh expands the % tokens in this command once, so those of the inner command are escaped.
         inner = shlex.join(_ssh_arguments(access.jump, known_hosts)).replace("%", "%%")
         words += ["-o", f"ProxyCommand={inner} -W %h:%p {shlex.quote(_destination(access.jump))}"]
     return words

@@ -1,4 +1,4 @@
-"""What the journal and the home's files say about backups and snapshots."""
+"""Reports on backups and snapshots, from the journal and the home's files."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ class Backups:
         self._store.environments.require(environment)
         snapshots = []
         for path in filter(cluster_of, snapshots_of(self._store, environment).glob("*")):
-            # A maintenance may be deleting old ones.
+            # A maintenance run may be deleting old snapshots right now.
             with suppress(FileNotFoundError):
                 snapshots.append(Snapshot(path, cluster_of(path), taken_at(path), path.stat().st_size))
         return sorted(snapshots, key=lambda snapshot: -snapshot.time)
@@ -48,7 +48,10 @@ class Backups:
         return "" if await asyncio.to_thread(is_intact, paths[name]) else "the snapshot is not what etcd saved"
 
     def _entries(self, environment: str) -> list[OperationRecord]:
-        """By the environment's id: a backup of an earlier one of its name is none of this one."""
+        """The journal entries of the environment's successful backups.
+
+        They are selected by its id, which excludes the backups of an earlier environment with the same name.
+        """
         origin = self._store.environments.require(environment).id
         return self._store.operations.find(
             environment=environment, action="backup", result="succeeded", origins=[origin]
@@ -56,7 +59,10 @@ class Backups:
 
 
 def _file_of(entry: OperationRecord) -> Location | None:
-    """The file of `gondolier backup TARGET FILE`; None if it is relative, as up to 0.4.0, or was redacted."""
+    """The FILE argument of an entry's command `gondolier backup TARGET FILE`.
+
+    None if the path was redacted or is relative, as it could be up to 0.4.0.
+    """
     with suppress(ValueError, IndexError):
         file = shlex.split(entry.command)[3]
         return location(file) if is_bucket(file) or Path(file).is_absolute() else None

@@ -118,7 +118,7 @@ class Restores:
         source = self._source(point)
         outcome = await self.restore_from(source, printer, accepted, roll_back=roll_back)
         if outcome.good and source.backup and source.backup.label:
-            # The records in a backup are older than its own verification.
+            # The restored records were written before this backup was verified, so record that again.
             record_verified(self._store, source.backup.label)
         return outcome
 

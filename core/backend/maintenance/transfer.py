@@ -112,7 +112,7 @@ class Transfer:
 
 
 def backup_file(backup: ListedBackup) -> BackupFile:
-    """A listed file as the interface has it."""
+    """Convert a listed backup to the interface's `BackupFile`."""
     stored = backup.label
     label = BackupLabel(stored.environment, stored.time, stored.clusters, stored.volumes) if stored else None
     return BackupFile(backup.path, backup.size, backup.format, label, backup.problem)

@@ -76,7 +76,10 @@ class Maintenance:
         return Outcome("succeeded", f"{context.name} is well", context.cloud.simulated)
 
     async def _back_up(self, jobs: Jobs, destination: Destination) -> str:
-        """It has an entry of its own in the journal, because it counts even if another job fails."""
+        """Write the scheduled backup, and return its summary.
+
+        The backup gets its own journal entry, because it counts even if another job fails.
+        """
         name = jobs.context.name
         file = await scheduled_file(destination.directory, name)
         command = shlex.join(["gondolier", "backup", name, str(file.absolute()), *["--volumes"] * destination.volumes])

@@ -13,7 +13,7 @@ from core.model.schema.docker_host import DockerStandaloneHost
 from core.support.errors import Refusal
 
 Reaches = Callable[[str, str], Awaitable[bool]]
-"""Whether another machine finds the named one at an address."""
+"""Tests whether another machine can reach the named machine at an address."""
 
 _CLUSTER_RANGES = {
     "pod_cidr": (POD_NETWORKS["calico"], "10.244.0.0/16", "172.28.0.0/16", "100.96.0.0/16"),
@@ -27,7 +27,7 @@ _DOCKER_RANGES = {
 
 @dataclass(frozen=True, slots=True)
 class NodeAddress:
-    """A machine's address for the others; `is_reached` if one of them found it there."""
+    """The address at which other machines reach a machine; `is_reached` if one of them has confirmed it."""
 
     address: str
     is_reached: bool
@@ -38,7 +38,10 @@ def is_private(address: str) -> bool:
 
 
 async def node_addresses(own: Mapping[str, Sequence[str]], reaches: Reaches) -> dict[str, NodeAddress]:
-    """For each machine one of its `own` addresses, which are in order of preference; private ones if all have one."""
+    """Choose for each machine one of its `own` addresses, which are listed in order of preference.
+
+    Private addresses win if every machine can be reached at one.
+    """
     if len(own) == 1:
         return {name: NodeAddress(addresses[0], True) for name, addresses in own.items()}
     # Machines behind NATs of their own often have the same address, as 10.0.2.15 in VirtualBox.
@@ -54,7 +57,7 @@ async def node_addresses(own: Mapping[str, Sequence[str]], reaches: Reaches) -> 
 
 
 def free_ranges(networks: Sequence[IPv4Network], declared: Iterable[str], *, docker: bool) -> dict[str, str]:
-    """The fields, except those `declared`, whose defaults overlap the networks, each with a range that does not."""
+    """A free range for each field whose default overlaps the networks, except for the fields already `declared`."""
     fields = {}
     for name, ranges in (_DOCKER_RANGES if docker else _CLUSTER_RANGES).items():
         free = [cidr for cidr in ranges if not any(map(IPv4Network(cidr).overlaps, networks))]

@@ -27,13 +27,19 @@ _OTHER_PROCESSOR = re.compile(r"arm|aarch|i686|ppc|riscv|s390")
 _SPECIAL_FLAVOR = re.compile(r"gpu|win|metal|arm", re.IGNORECASE)
 
 _CLUSTER_SIZES, _DOCKER_SIZES = ((2, 3800), (2, 1900), (1, 1900)), ((1, 1900), (1, 0))
-"""Processors and MiB of memory, from comfortable to the least; some clouds count 2 GB as less than 2048 MiB."""
+"""Flavor sizes as processors and MiB of memory, from comfortable to minimal.
+
+Some clouds count 2 GB as less than 2048 MiB.
+"""
 
 _BOOT_VOLUME = 20
 
 
 async def survey_cloud(interview: Interview, choices: CloudChoices) -> Site:
-    """Raises `Refusal` if the project lacks something, or its quotas are too small."""
+    """Choose the image, flavor, network and number of servers in a cloud project.
+
+    Raises `Refusal` if the project lacks something, or its quotas are too small.
+    """
     request = interview.request
     image = await _image(interview, choices.images)
     flavor = _flavor(interview, choices.flavors, image)
@@ -59,7 +65,7 @@ def image_system(image: Image) -> str:
 
 
 def _rank(image: Image) -> tuple[bool, bool, int, int]:
-    """x86 first, then one of `gondolier image`, the best tested system, and the name with the fewest extras."""
+    """The sort key of images: x86 first, then those of `gondolier image`, the best tested system, the shortest name."""
     is_other = bool(_OTHER_PROCESSOR.search(image_architecture(image) or image.name.lower()))
     return is_other, "gondolier" not in image.name, list(SYSTEMS).index(image_system(image)), len(image.name)
 
@@ -108,7 +114,7 @@ def _cost(flavor: Flavor, image: Image) -> tuple[int, ...]:
 
 
 def _boot_volume(flavor: Flavor, image: Image) -> int:
-    """GiB of the volume that replaces a disk which is missing or too small, else 0."""
+    """The size in GiB of the boot volume that is needed if the flavor's disk is missing or too small, else 0."""
     return max(_BOOT_VOLUME, image.min_disk) if flavor.shortfall() or flavor.disk < image.min_disk else 0
 
 

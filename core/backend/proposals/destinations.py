@@ -42,7 +42,7 @@ class Contact:
 
 
 def parse_destination(text: str) -> Destination:
-    """Raises `Refusal` unless it is `[ssh://][USER@]HOST[:PORT]`."""
+    """Parse `[ssh://][USER@]HOST[:PORT]`. Raises `Refusal` for any other text."""
     match = _FORM.fullmatch(text)
     if match is None or not 0 < int(match["port"] or 22) < 65536:
         raise Refusal(f"`{text}` is not an SSH destination", fix="write [USER@]HOST[:PORT], such as root@203.0.113.7")
@@ -83,7 +83,10 @@ async def _contact(destination: Destination, request: ProposalRequest) -> Contac
 
 
 def _trust(key: asyncssh.SSHKey, known: KnownKeys, request: ProposalRequest) -> str:
-    """Why a key is trusted, "" if it is unknown. Raises `Refusal` if something speaks against it."""
+    """The reason why a host key is trusted, or "" if the key is unknown.
+
+    Raises `Refusal` if it is revoked, has changed, or matches none of the given fingerprints.
+    """
     fingerprint = key.get_fingerprint()
     if key in known.revoked:
         raise Refusal(f"its host key {fingerprint} is revoked in known_hosts", fix="give the machine new host keys")

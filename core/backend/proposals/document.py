@@ -40,9 +40,10 @@ Data = dict[str, Any]
 
 @dataclass(frozen=True, slots=True)
 class Site:
-    """The provider's fields for a number of machines, and the `ranges` that replace defaults there.
+    """The result of a survey: the provider's fields, the number of machines, and `ranges` that replace the defaults.
 
-    `public` are the addresses that users connect to, if they are known; `busy` has the web's ports that machines use.
+    `public` are the addresses that users connect to, if they are known; `busy` has the web ports that are already in
+    use on the machines.
     """
 
     provider: Data
@@ -72,7 +73,7 @@ def _cluster(request: ProposalRequest, site: Site) -> Data:
     fixed = {"floating_ip": False} if "cloud" in site.provider else {}
     groups = Layout.of(site.machines).fields(of_workers=fixed, of_others=fixed if "reach" in site.provider else {})
     acme = {"acme": {"email": request.acme_email}} if request.acme_email else {}
-    # The minor version before the newest has had its first repairs.
+    # The second newest minor version has already had its first bug fixes.
     return {"kind": "KubernetesCluster", "name": CLUSTER, "version": VERSIONS[-2], **groups, **site.ranges, **acme}
 
 
@@ -93,7 +94,7 @@ def _with_example(components: list[Data], request: ProposalRequest) -> list[Data
 
 
 def _value(text: str) -> Any:
-    """A setting's text as YAML; a version stays text, and so does what is not YAML."""
+    """Parse a setting's text as YAML. A version number stays text, and so does anything that is not valid YAML."""
     try:
         tree = read(text)
     except UnreadableYaml:
@@ -107,13 +108,13 @@ def _with(data: Any, path: tuple[str, ...], value: Any) -> Any:
 
 
 def _commented(data: Data, comments: dict[str, str]) -> Iterator[str]:
-    """The lines; a field's comment stands where it first appears."""
+    """The document's lines, with each field's comment on the line where the field first appears."""
     for name, line in _lines(data):
         yield f"{line:<{_COMMENT_COLUMN}}  # {comments.pop(name)}\n" if name in comments else f"{line}\n"
 
 
 def _lines(data: Data) -> Iterator[tuple[str, str]]:
-    """Each line with the name of its field."""
+    """The YAML lines of the data, each as (field name, line)."""
     for name, value in data.items():
         if name == "provider" and isinstance(value, dict):
             yield name, f"{name}:"

@@ -33,12 +33,15 @@ class Interview:
         self.tell(subject, str(Trouble(trouble.what, fix=trouble.fix)), "error")
 
     def stop_after_errors(self) -> None:
-        """Raises `Refusal` if something was rejected."""
+        """Raise `Refusal` if any subject was rejected."""
         if rejected := dict.fromkeys(finding.subject for finding in self._findings if finding.level == "error"):
             raise Refusal(f"{', '.join(rejected)} cannot be used", fix="nothing was changed or written")
 
     async def answer(self, inquiry: Inquiry, option: str = "") -> str:
-        """The user's answer, or the default if nobody can be asked. Raises `Refusal` with the `option` to use."""
+        """The user's answer, or the default if nobody can be asked.
+
+        If there is no default either, raises `Refusal`, which names the `option` to use.
+        """
         if self._ask is not None:
             return await self._ask(inquiry)
         if inquiry.default is None:
@@ -47,7 +50,7 @@ class Interview:
         return inquiry.default
 
     async def each(self, items: Mapping[str, Item], work: Callable[[Item], Awaitable[Result]]) -> dict[str, Result]:
-        """Work on all items at once; those that fail are rejected by their names, and left out."""
+        """Run `work` on all items concurrently. Items that fail are rejected by name and left out of the result."""
 
         async def attempt(name: str) -> Result | None:
             try:

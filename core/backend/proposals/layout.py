@@ -1,4 +1,4 @@
-"""How many machines get which role."""
+"""Decides how many machines get each role."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from core.support.spelling import counted
 
 @dataclass(frozen=True, slots=True)
 class Layout:
-    """The sizes of a cluster's groups; control planes do the work of an empty one."""
+    """The sizes of a cluster's groups. The control planes do the work of an empty group."""
 
     control_planes: int
     workers: int
@@ -18,7 +18,10 @@ class Layout:
 
     @classmethod
     def of(cls, machines: int) -> Layout:
-        """A redundant API comes first, then workers; gateways get machines of their own once they can be two."""
+        """Divide a number of machines among the roles.
+
+        A redundant API comes first, then workers; gateways get their own machines once there are enough for two.
+        """
         control_planes, gateways = 3 if machines >= 3 else 1, 2 if machines >= 7 else 0
         return cls(control_planes, machines - control_planes - gateways, gateways)
 
@@ -33,7 +36,10 @@ class Layout:
         return "gateway" if self.gateways else "control-plane"
 
     def fields(self, of_workers: dict[str, Any], of_others: dict[str, Any]) -> dict[str, Any]:
-        """The cluster's groups, with further fields. A single worker is a pool, so that it does not get all pods."""
+        """The document's fields for the cluster's groups, each extended by the given fields.
+
+        A single worker is declared as a pool, so that it does not get all pods.
+        """
         workers: dict[str, Any] = {"workers": {"count": self.workers, **of_workers}}
         if self.workers == 1:
             workers = {"workers": {"count": 0}, "pools": [{"name": "extra", "count": 1, **of_workers}]}

@@ -37,7 +37,7 @@ class Login:
 
 
 class Logins:
-    """Asks for each secret once for all machines; `stack` closes the connections."""
+    """Logs in to machines, asking for each secret only once for all of them. `stack` closes the connections."""
 
     def __init__(self, interview: Interview, stack: AsyncExitStack) -> None:
         self._interview, self._request, self._stack = interview, interview.request, stack
@@ -99,7 +99,7 @@ class Logins:
         try:
             login = await self._connect(fields, password)
         except LoginRefused as refused:
-            # The advice for a wrong password is about a document.
+            # Drop the advice for a wrong password: it refers to a document, and there is none yet.
             raise LoginRefused(refused.what, fix="" if WRONG_PASSWORD in refused.what else refused.fix) from None
         advice = f"the password is not stored: a deployment reads it from ${SUDO_VARIABLE}"
         self._interview.tell("sudo", advice, "info" if SUDO_VARIABLE in os.environ else "warning")
@@ -122,7 +122,10 @@ class Logins:
 
 
 def _fields(contact: Contact, key: Fields) -> Fields:
-    """What ~/.ssh/config says stays there, so that the document follows its changes."""
+    """A machine's login fields for the inventory.
+
+    Settings from ~/.ssh/config are not copied, so that the document follows later changes to that file.
+    """
     typed, entry = contact.destination, contact.entry
     user = typed.user if entry.applies else entry.host.user
     fields = {"address": typed.host, "ssh_config": entry.applies, "port": typed.port, "user": user, **key}

@@ -31,17 +31,20 @@ from core.support.spelling import counted
 
 _GIB = 1024**3
 _CONTROL_PLANE_MEMORY = 1700 * 1024**2
-"""What the kernel leaves of 2 GB, at least; kubeadm asks for the same (`ControlPlaneMem` in its constants.go)."""
+"""The memory that a control plane needs: the least that the kernel leaves of 2 GB.
+
+kubeadm asks for the same (`ControlPlaneMem` in its constants.go).
+"""
 
 _NODE_PORTS = [f"{port}/tcp" for port in (2379, 2380, 6443, 10248, 10249, 10250, 10256, 10257, 10259)]
-"""Those of etcd and Kubernetes."""
+"""The ports that etcd and Kubernetes listen on."""
 
 _PEER_TIMEOUT = 8.0
 
 
 @dataclass(frozen=True, slots=True)
 class Machine:
-    """What was seen of a machine at the time `seen`; `ssh_address` is the IPv4 address of its host name, or ""."""
+    """The observations of one machine at the time `seen`. `ssh_address` is the IPv4 address of its host name, or ""."""
 
     contact: Contact
     login: Login
@@ -52,23 +55,29 @@ class Machine:
 
     @property
     def addresses(self) -> list[str]:
-        """Its own IPv4 addresses: first that of SSH, then those of the default route's interface."""
+        """The machine's IPv4 addresses: first the one used for SSH, then those of the default route's interface."""
         interfaces, default = self.survey.interfaces, self.facts.interface
         own = interfaces or _ipv4(self.facts.addresses)
         return sorted(own, key=lambda address: (address != self.ssh_address, interfaces.get(address) != default))
 
     @property
     def identity(self) -> object:
-        """Copies of an image may share the machine id and host keys, and containers the boot id."""
+        """A value that tells machines apart: boot id, machine id and addresses together.
+
+        Copies of an image may share the machine id and host keys, and containers may share the boot id.
+        """
         return self.facts.boot_id, self.facts.machine_id, self.facts.addresses
 
     def using(self, ports: Iterable[str]) -> str:
-        """Those of the ports that are in use, with their programs."""
+        """List those of the given ports that are in use, each with the listening program."""
         return ", ".join(f"{port} ({self.survey.listeners[port]})" for port in ports if port in self.survey.listeners)
 
 
 async def survey_machines(interview: Interview) -> Site:
-    """Raises `Refusal` after showing why machines cannot be used."""
+    """Inspect the requested machines, and build an inventory of them.
+
+    If some cannot be used, shows why and then raises `Refusal`.
+    """
     contacts = await trusted_contacts(interview)
     async with AsyncExitStack() as stack:
         machines = await interview.each(contacts, partial(_look_at, Logins(interview, stack)))
@@ -87,7 +96,7 @@ async def _look_at(logins: Logins, contact: Contact) -> Machine:
 
 
 async def _resolve(host: str) -> str:
-    # Only a jump host may know the name.
+    # The lookup may fail, because perhaps only a jump host knows the name.
     with suppress(OSError):
         return str((await asyncio.get_running_loop().getaddrinfo(host, None, family=socket.AF_INET))[0][4][0])
     return ""
@@ -145,7 +154,7 @@ async def _choose_addresses(interview: Interview, machines: Mapping[str, Machine
 
 
 async def _reaches(machines: Mapping[str, Machine], name: str, address: str) -> bool:
-    """Whether the machine before the named one finds that one's host key at the address."""
+    """Whether the preceding machine in the list finds the named machine's host key at the address."""
     machine, peer = machines[name], list(machines.values())[list(machines).index(name) - 1]
     key, port = machine.contact.key, machine.contact.entry.host.port
     # A router may forward another port to the usual one.

@@ -1,4 +1,4 @@
-"""A proposal from its request to its document."""
+"""Turns a proposal request into a document."""
 
 from __future__ import annotations
 
@@ -43,7 +43,10 @@ async def propose(interview: Interview, documents: DocumentsApi) -> str:
 
 
 async def _survey_cloud(interview: Interview, documents: DocumentsApi, cloud: str) -> Site:
-    """The cloud's library takes most of a second to import, which machines need not wait for."""
+    """Survey a cloud, importing its library only now.
+
+    The import takes most of a second, and proposals for existing machines need not wait for it.
+    """
     await asyncio.to_thread(import_module, "core.backend.proposals.cloud")
     from core.backend.proposals.cloud import survey_cloud
 
@@ -98,7 +101,7 @@ def _check_email(text: str) -> str:
 
 
 async def _ask_consent(interview: Interview) -> str | None:
-    """The user's email address if they accept the authority's terms."""
+    """Ask for consent to the certificate authority's terms; returns the user's email address, or None without it."""
     authority = interview.request.settings.get("acme.directory", _LETS_ENCRYPT)
     explanation = f"A trusted certificate needs your consent to the terms of {authority}. Without it, browsers warn."
     if await interview.answer(Inquiry("Accept the terms?", (explanation,), "flag", "no")) != "yes":

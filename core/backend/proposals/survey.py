@@ -1,4 +1,4 @@
-"""What a machine listens on and is connected to, beyond the facts that deployments gather."""
+"""Surveys a machine's listening ports and networks, beyond the facts that deployments gather."""
 
 from __future__ import annotations
 

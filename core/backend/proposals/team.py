@@ -1,4 +1,4 @@
-"""What a proposal means if a server deploys it."""
+"""Tells the user how a proposed document behaves when a team's server deploys it."""
 
 from __future__ import annotations
 
@@ -12,7 +12,10 @@ _OWN = {"ssh_config": "~/.ssh/config", "agent": "SSH agent"}
 
 
 async def report_server(interview: Interview, documents: DocumentsApi, text: str) -> None:
-    """Only warns, since the user may keep the environment in the home, or get a grant."""
+    """Report the secrets that the server would get, and its objections to the document.
+
+    These are only warnings, since the user may keep the environment in the home or get a grant.
+    """
     interview.tell("server", "the environment goes to your team's server, unless you deploy a file with `up --local`")
     for need in needs(parse(text)):
         if need.secret:

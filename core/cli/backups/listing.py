@@ -57,7 +57,7 @@ def backups(
 
     async def work(backend: BackendApi) -> Sequence[BackupFile]:
         if on_server:
-            _ = backend.team  # It refuses a home that is not logged in.
+            _ = backend.team  # Raises `Refusal` if the home is not logged in to a server.
         return await backend.transfer.backups(places, passphrase)
 
     listed = run(work)

@@ -12,7 +12,10 @@ from core.support.errors import Refusal
 
 
 class LocationType(click.Path):
-    """Only a local path is checked here; with `on_server`, "server:…" is one of the server's files."""
+    """A click type for a local path or a bucket URL, and with `on_server` for a server's file, "server:…".
+
+    Only a local path gets click's checks.
+    """
 
     def __init__(self, *, exists: bool = False, dir_okay: bool = False, on_server: bool = False) -> None:
         super().__init__(exists=exists, dir_okay=dir_okay, path_type=Path)

@@ -62,7 +62,10 @@ def compare(left: str, right: str, as_json: bool) -> None:
 
 
 def _report_unread(unread: Sequence[Unread]) -> None:
-    """What a server's role hides by design is no failure; in a context, nobody knows what the user should see."""
+    """Warn about the kinds that a server's role hides, and fail for any other kind that could not be read.
+
+    A role hides kinds by design, whereas in a kubeconfig context nobody knows what the user should see.
+    """
     hidden = [failure for failure in unread if failure.forbidden and not failure.cluster.context]
     if kinds := sorted({failure.kind for failure in hidden}):
         say(f"warning: not compared, because your role may not read them: {', '.join(kinds)}", err=True)

@@ -158,11 +158,14 @@ async def _ask(inquiry: Inquiry) -> str:
 
 
 def _read_answer(inquiry: Inquiry, typed: str) -> tuple[str, str]:
-    """The answer, and what is wrong with it. Raises `Refusal` if one is needed and the line is empty."""
+    """Parse a typed line into the answer and an error text, which is "" if the answer is valid.
+
+    Raises `Refusal` if the line is empty and there is no default.
+    """
     if inquiry.kind == "flag":
         return _FLAGS.get(typed.lower(), ""), "" if typed.lower() in _FLAGS else "type y or n"
     if not typed:
-        # The end of the input looks the same, so asking again might never end.
+        # The end of input also looks like an empty line, so asking again might loop forever.
         if inquiry.default is None:
             raise Refusal(f'"{inquiry.title}" needs an answer', fix="nothing was changed or written")
         return inquiry.default, ""

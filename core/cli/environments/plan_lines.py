@@ -34,7 +34,7 @@ def print_plan(environment: str, plan: Plan, *, as_json: bool) -> None:
 
 
 def stop_if_refused(plan: Plan) -> None:
-    """Exit as a refusal does, if it is certain that a run would fail."""
+    """Exit with the code of a refusal if a run of this plan is certain to fail."""
     if refused := [step.id for step in plan.steps if step.refused]:
         stop(REFUSED, f"refused: a run would fail at {', '.join(refused)}")
 
@@ -58,7 +58,10 @@ def plan_json(plan: Plan) -> list[dict[str, Any]]:
 
 
 def shown_plan(environment: str, plan: Plan, *, brief: bool = False) -> list[str]:
-    """The plan for standard output: a terminal gets a summary first, and if `brief` only steps that fit on it."""
+    """The plan's lines for standard output.
+
+    A terminal gets a summary first; with `brief`, a plan that does not fit on it is reduced to its notable steps.
+    """
     if not (plan.steps and sys.stdout.isatty()):
         return plan_lines(plan) or [NO_CHANGES]
     size = shutil.get_terminal_size()
@@ -67,7 +70,7 @@ def shown_plan(environment: str, plan: Plan, *, brief: bool = False) -> list[str
     if len(lines) < size.lines or not can_redraw():
         return lines
     if not brief:
-        # The first one has scrolled away.
+        # Repeat the summary, because its first copy has scrolled off the screen.
         return [*lines, "", *summary]
     notable = tuple(
         replace(for_reading(step), changes=()) for step in plan.steps if step.trouble or step.advice or step.losses

@@ -16,7 +16,10 @@ from core.support.cleaning import clean_line, clean_text
 
 
 class Display:
-    """Cleans all that it prints, and takes nothing for markup; for one thread at a time."""
+    """Prints permanent lines and a redrawn area on the terminal, for one thread at a time.
+
+    All text is sanitized, and none is interpreted as markup.
+    """
 
     def __init__(self) -> None:
         self._console = Console(file=sys.stdout)
@@ -25,7 +28,7 @@ class Display:
 
     @property
     def height(self) -> int:
-        """How many lines can be redrawn; what has scrolled away cannot."""
+        """The number of lines that can be redrawn; lines that have scrolled off the screen cannot be."""
         return max(self._console.height - 2, 1)
 
     def keep(self, lines: Iterable[Line]) -> None:

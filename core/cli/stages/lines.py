@@ -30,7 +30,10 @@ def run_lines(environment: str, run: RunView, now: float) -> list[Line]:
 
 
 def live_lines(environment: str, run: RunView, now: float, height: int) -> list[Line]:
-    """The same with what failed and what is waited for; a low terminal gets only the stages in progress."""
+    """The lines of `run_lines`, followed by the failed and the awaited steps.
+
+    On a short terminal, only the working and the failed stages are listed.
+    """
     lines = run_lines(environment, run, now)
     if len(lines) + (8 if run.failed else 4) > height:
         lines[1:] = (_stage(run, stage) for stage in _stages(run, now) if stage.state in ("working", "failed"))
@@ -52,7 +55,7 @@ def report_line(about: str, level: str, text: str) -> Line:
 
 
 def address_lines(endpoints: Sequence[EndpointStatus]) -> Iterator[Line]:
-    """The widest address of each port."""
+    """The lines that show, for each port, the address with the widest scope."""
     widest = widest_endpoints(endpoints)
     width = max((len(owner_of(endpoint)) for endpoint in widest), default=0)
     if widest:

@@ -50,7 +50,8 @@ class TerminalPrinter(PlainPrinter):
                 self._begin(event)
             if (run := self._run) is None:
                 return
-            # A server's clock may differ from this one; the event that came fastest says by how much.
+            # A server's clock may differ from ours; the event with the least delay gives the best estimate of the
+            # offset.
             self._clock_offset = max(self._clock_offset, event.time - time.monotonic())
             self._report(run.apply([event]))
             if isinstance(event, RunFinished):

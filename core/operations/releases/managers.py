@@ -55,7 +55,7 @@ async def find_managers(client: ClusterClient, target: Target, action: str) -> S
 
 
 def _is_left_over(row: object) -> bool:
-    """Whether it is a finished pod that its owner has counted or replaced already."""
+    """Whether the row is a finished pod that its owner has already counted or replaced."""
     return isinstance(row, PodRow) and pod_finished(row) and bool(row.metadata.owner_references)
 
 

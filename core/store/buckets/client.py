@@ -12,7 +12,7 @@ from typing import Any
 from core.support.errors import NotFound, Refusal, Trouble
 
 _CLIENT_SECONDS = 300
-"""How long a process that keeps running goes without reading the configuration again."""
+"""The seconds after which a long-running process reads the configuration again."""
 _CREDENTIALS = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a profile in ~/.aws/credentials"
 _ENDPOINT = "check AWS_ENDPOINT_URL, or `endpoint_url` in ~/.aws/config"
 _DENIALS = ("403", "AccessDenied", "InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken")
@@ -39,7 +39,7 @@ def _client(settings: tuple[tuple[str, str], ...], period: int) -> Any:
 
     session = botocore.session.get_session()
     if dict(settings).get("AWS_EC2_METADATA_DISABLED", "").lower() != "false":
-        # Elsewhere than on EC2, this address is another cloud's, or nobody's.
+        # Outside EC2, the address of the instance metadata service belongs to another cloud, or to nobody.
         session.get_component("credential_provider").remove("iam-role")
     create = partial(session.create_client, "s3", session.get_config_variable("region") or "us-east-1")
     client = create(config=_config(None))
@@ -47,7 +47,7 @@ def _client(settings: tuple[tuple[str, str], ...], period: int) -> Any:
 
 
 def _config(proxies: dict[str, str] | None) -> Any:
-    """With None, botocore takes the environment's proxies."""
+    """The configuration of botocore's client. If `proxies` is None, botocore uses those of the environment."""
     from botocore.config import Config
 
     return Config(

@@ -1,4 +1,4 @@
-"""A place in a bucket, "s3://BUCKET/KEY", which stands wherever a backup's `Path` does."""
+"""A path in a bucket, "s3://BUCKET/KEY", which can be used wherever a backup's `Path` can."""
 
 from __future__ import annotations
 
@@ -69,7 +69,7 @@ class BucketPath:
         return int(request(self, "head_object", Bucket=self.bucket, Key=self.key)["ContentLength"])
 
     def files(self) -> Iterator[BucketPath]:
-        """Those directly in this folder."""
+        """The files directly in this folder."""
         following: dict[str, str] = {}
         while True:
             page = request(self, "list_objects_v2", Bucket=self.bucket, Prefix=self._prefix, Delimiter="/", **following)
@@ -86,7 +86,7 @@ class BucketPath:
         request(self, "delete_object", Bucket=self.bucket, Key=self.key)
 
     def abort_uploads(self, is_own: Callable[[str], object]) -> None:
-        """End the uploads to this folder that killed processes have left, of the files whose names are ours."""
+        """Abort the multipart uploads that killed processes left in this folder, for names that `is_own` accepts."""
         answer = request(self, "list_multipart_uploads", Bucket=self.bucket, Prefix=self._prefix)
         for upload in answer.get("Uploads", ()):
             began = upload["Initiated"].timestamp() if "Initiated" in upload else 0
@@ -104,7 +104,10 @@ def is_bucket(text: str) -> bool:
 
 
 def location(text: str) -> Location:
-    """The place that a user names. Raises `Refusal` for a URL without a valid bucket, which it does not repeat."""
+    """Parse a local path or a bucket URL.
+
+    Raises `Refusal` for a URL without a valid bucket; the message does not repeat the URL.
+    """
     if not is_bucket(text):
         return Path(text)
     bucket, *folders = text[len(SCHEME) :].split("/")
@@ -115,7 +118,7 @@ def location(text: str) -> Location:
 
 
 def expand_location(text: str) -> Location:
-    """The same, with a local path as `expand_path` makes it."""
+    """Like `location`, but a local path is expanded with `expand_path`."""
     return location(text) if is_bucket(text) else expand_path(text)
 
 
@@ -134,7 +137,7 @@ def files_in(directory: Location) -> list[Location]:
 
 
 def is_directory(place: Location) -> bool:
-    """In a bucket, whatever is no file."""
+    """Whether a location is a directory. In a bucket, every key that is not a file counts as one."""
     return not (isinstance(place, BucketPath) and place.exists()) and place.is_dir()
 
 

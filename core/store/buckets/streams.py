@@ -13,7 +13,10 @@ from core.store.buckets.client import request, translating
 from core.support.errors import Trouble
 
 PART = 8 << 20
-"""A part has at least 5 MiB, and a file at most 10,000 (docs.aws.amazon.com, "Amazon S3 multipart upload limits")."""
+"""The size of the parts of an upload.
+
+A part has at least 5 MiB, and a file at most 10,000 parts (docs.aws.amazon.com, "Amazon S3 multipart upload limits").
+"""
 _PARTS_OF_ONE_SIZE = 1000
 _FIRST_RANGE = 1 << 17
 _READ_ATTEMPTS = 3
@@ -51,7 +54,10 @@ class Download(io.RawIOBase):
         return len(piece)
 
     def _fetch(self, length: int, attempts: int = _READ_ATTEMPTS) -> bytes:
-        """botocore repeats a request, but not the reading of its answer."""
+        """Read bytes from the current position, with retries.
+
+        botocore retries a request, but not the reading of its body.
+        """
         answer = request(
             self._url, "get_object", Range=f"bytes={self._position}-{self._position + length - 1}", **self._object
         )
@@ -105,7 +111,10 @@ class Upload(io.RawIOBase):
         request(self._url, "complete_multipart_upload", **self._object, MultipartUpload={"Parts": parts})
 
     def abort(self) -> None:
-        """Parts are billed until then. If this fails too, the first error says more."""
+        """Abort the multipart upload, whose parts are billed until then.
+
+        A failure is ignored, because the error that caused the abort says more.
+        """
         if "UploadId" in self._object:
             with suppress(Trouble):
                 request(self._url, "abort_multipart_upload", **self._object)
@@ -118,6 +127,6 @@ class Upload(io.RawIOBase):
 
 
 def _body(content: bytearray) -> dict[str, object]:
-    """Every store checks this digest."""
+    """The request arguments for this content, with its MD5 digest, which every store checks."""
     digest = hashlib.md5(content, usedforsecurity=False).digest()
     return {"Body": bytes(content), "ContentMD5": base64.b64encode(digest).decode()}
