@@ -1,6 +1,6 @@
 """Runs a command with an open backend, and turns errors into a sentence and an exit code.
 
-Exit codes: 0 done and every condition holds; 1 failed; 2 wrong usage; 3 the document is wrong; 4 refused, with the
+Exit codes: 0 done, perhaps with warnings; 1 failed; 2 wrong usage; 3 the document is wrong; 4 refused, with the
 reason; 5 no such environment, component, or whatever else an argument names;
 6 compared namespaces differ; 7, 8, 9 `status --check` found it degraded, down, unknown; 130 cancelled.
 

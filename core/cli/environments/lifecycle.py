@@ -118,7 +118,12 @@ def deploy(
     planned: str | None,
     as_json: bool,
 ) -> None:
-    """Deploy ENVIRONMENT as its document says; exits with 0 only when every condition holds."""
+    """Deploy ENVIRONMENT as its document says.
+
+    Exits with 0 when every step has succeeded. These conditions may still be false, so look at `gondolier status`:
+    HostCertificatesValid while a host name has no certificate, AddonsReady if an add-on fails that the document does
+    not need, VersionsMatch after --only, and BackupVerified.
+    """
     nodes, consent = _chosen_nodes(only, further), Consent(frozenset(accepted))
 
     if planned is not None and (nodes or take_over):
