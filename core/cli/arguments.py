@@ -35,6 +35,17 @@ class Choice(click.Choice[str]):
         return f"{value!r} is unknown – {question}" if question else super().get_invalid_choice_message(value, ctx)
 
 
+class Architecture(Choice):
+    """A processor architecture by Debian's name or by the kernel's; the command gets the spelling that it names."""
+
+    def __init__(self, *, amd64: str, arm64: str) -> None:
+        self._spellings = {"amd64": amd64, "arm64": arm64, "x86_64": amd64, "aarch64": arm64}
+        super().__init__(list(self._spellings))
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
+        return self._spellings[super().convert(value, param, ctx)]
+
+
 def period(_context: click.Context, _option: click.Parameter, text: str | None) -> float | None:
     """The seconds of an option such as `--since 1h30m`."""
     seconds = None if text is None else parse_period(text)

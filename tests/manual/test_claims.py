@@ -3,14 +3,30 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 
+import click
+import pytest
 from click.testing import CliRunner
 
 from core.cli.main import main
 from core.cluster.health import host_certificates
 from core.environment.backups import freshness
 from core.environment.kinds import addon_conditions
-from tests.manual.pages import PAGES, table_rows
+from tests.manual.pages import PAGES, section, table_rows
+
+
+def parse(command: str, *words: str) -> dict[str, object]:
+    """What a command's function would get."""
+    return main.commands[command].make_context(command, list(words)).params
+
+
+def options_with_choices(command: click.Command) -> Iterator[tuple[str, click.Choice[str]]]:
+    for option in command.params:
+        if isinstance(option, click.Option) and isinstance(option.type, click.Choice):
+            yield from ((name, option.type) for name in option.opts if name.startswith("--"))
+    for subcommand in command.commands.values() if isinstance(command, click.Group) else ():
+        yield from options_with_choices(subcommand)
 
 
 def test_the_help_and_the_manual_name_the_conditions_that_a_successful_deployment_may_leave_false() -> None:
@@ -19,3 +35,28 @@ def test_the_help_and_the_manual_name_the_conditions_that_a_successful_deploymen
     for text in (help_text, dict(table_rows(PAGES["docs/reference/cli.md"], "Exit code"))["0"]):
         assert set(re.findall(r"\b(?:[A-Z][a-z]+){2,}\b", text)) == conditions
     assert [page for page, text in PAGES.items() if re.search("with 0 (only )?when every condition", text)] == []
+
+
+@pytest.mark.parametrize(("debian", "kernel"), [("amd64", "x86_64"), ("arm64", "aarch64")])
+def test_image_and_bundle_take_both_names_of_an_architecture(debian: str, kernel: str) -> None:
+    for word in (debian, kernel):
+        assert parse("bundle", "lab", "file", "--arch", word)["arch"] == debian
+        assert parse("image", "folder", "--arch", word)["arch"] == kernel
+
+
+def test_the_default_architecture_is_amd64() -> None:
+    assert (parse("bundle", "lab", "file")["arch"], parse("image", "folder")["arch"]) == ("amd64", "x86_64")
+
+
+@pytest.mark.parametrize("option", ["--arch", "--system"])
+def test_the_table_of_images_has_the_values_of_the_command(option: str) -> None:
+    cell = dict(table_rows(section("docs/reference/providers/openstack.md", "Images"), "Option"))[f"`{option}`"]
+    choice = dict(options_with_choices(main.commands["image"]))[option]
+    assert set(re.findall(r"[a-z][\w.-]*\d", cell)) == set(choice.choices)
+
+
+def test_every_value_that_the_manual_gives_an_option_is_among_its_choices() -> None:
+    text = "".join(PAGES.values())
+    for name, choice in options_with_choices(main):
+        for value in re.findall(rf"(?<![\w-]){name}[ =]([a-z\d][\w.-]*)", text):
+            choice.convert(value, None, None)

@@ -8,7 +8,7 @@ import click
 
 from core.api.home.artifacts import BundleOptions
 from core.cli.arguments import (
-    Choice,
+    Architecture,
     environment_argument,
 )
 from core.cli.output import print_progress
@@ -35,7 +35,7 @@ def _image_names(_context: click.Context, _option: click.Parameter, names: tuple
 @click.argument("file", type=click.Path(dir_okay=False, path_type=Path))
 @click.option(
     "--arch",
-    type=Choice(["amd64", "arm64"]),
+    type=Architecture(amd64="amd64", arm64="arm64"),
     default="amd64",
     show_default=True,
     help="The architecture of the machines.",

@@ -14,6 +14,7 @@ import click
 
 from core.api.home.distributions import BUILDER, DISTRIBUTIONS
 from core.cli.arguments import (
+    Architecture,
     Choice,
 )
 from core.cli.output import columns, confirm, prompt, say
@@ -127,7 +128,13 @@ class _Version(Choice):
     type=_Version(VERSIONS),
     help="Kubernetes minor versions, or patch versions of them; by default all minor ones.",
 )
-@click.option("--arch", default="x86_64", type=Choice(["x86_64", "aarch64"]), show_default=True)
+@click.option(
+    "--arch",
+    type=Architecture(amd64="x86_64", arm64="aarch64"),
+    default="amd64",
+    show_default=True,
+    help="The architecture of the machines.",
+)
 @click.option("--system", default="debian-12", type=Choice(list(DISTRIBUTIONS)), show_default=True)
 @click.option("--build", is_flag=True, help=f"Build the image now; needs {BUILDER} of diskimage-builder.")
 @json_option
