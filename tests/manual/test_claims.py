@@ -13,7 +13,9 @@ from core.cli.main import main
 from core.cluster.health import host_certificates
 from core.environment.backups import freshness
 from core.environment.kinds import addon_conditions
-from tests.manual.pages import PAGES, section, table_rows
+from core.model.ports.allocation import AvailablePorts, PortKey, allocate
+from core.model.schema.scope import Protocol
+from tests.manual.pages import PAGES, blocks, section, table_rows
 
 
 def parse(command: str, *words: str) -> dict[str, object]:
@@ -60,3 +62,10 @@ def test_every_value_that_the_manual_gives_an_option_is_among_its_choices() -> N
     for name, choice in options_with_choices(main):
         for value in re.findall(rf"(?<![\w-]){name}[ =]([a-z\d][\w.-]*)", text):
             choice.convert(value, None, None)
+
+
+def test_the_first_guide_opens_the_port_that_a_reader_without_root_gets() -> None:
+    guide, key = "docs/start/first-cluster.md", PortKey("web", "site", 80, Protocol.TCP)
+    port = allocate([key], {}, AvailablePorts(lowest=1024))[key]
+    (address,) = re.findall(rf"(127\S+) +{port} +public", blocks(guide, "text")[-1])
+    assert f"`curl http://{address}:{port}/`" in PAGES[guide]
