@@ -69,3 +69,9 @@ def test_the_first_guide_opens_the_port_that_a_reader_without_root_gets() -> Non
     port = allocate([key], {}, AvailablePorts(lowest=1024))[key]
     (address,) = re.findall(rf"(127\S+) +{port} +public", blocks(guide, "text")[-1])
     assert f"`curl http://{address}:{port}/`" in PAGES[guide]
+
+
+@pytest.mark.parametrize("page", ["guides/gateways", "guides/troubleshooting", "reference/providers/openstack"])
+def test_the_pages_agree_on_how_the_port_of_an_undeclared_service_is_opened(page: str) -> None:
+    assert "`gateways.open_ports`" in PAGES[f"docs/{page}.md"]
+    assert "own security group" not in PAGES[f"docs/{page}.md"]

@@ -87,6 +87,7 @@ def test_what_is_published_is_what_gateways_have_for_the_pods(store: Store) -> N
     environment = context(store, Cloud())
     assert published_ports(environment, ["web"]) == [OpenPort(80, "TCP", True), OpenPort(5353, "UDP", False)]
     assert published_ports(environment, []) == []
+    assert published_ports(environment, [], [(8443, "TCP")]) == [OpenPort(8443, "TCP", True)]
 
 
 async def test_ports_are_asked_for_when_the_step_is_probed_not_when_it_is_planned(store: Store) -> None:
