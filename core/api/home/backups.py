@@ -86,7 +86,7 @@ class BackupsApi(Protocol):
     """
 
     async def last_backup(self, environment: str) -> LastBackup:
-        """From the journal and the names of snapshots. Raises `Refusal` on a server of 0.4.0 or older."""
+        """From the journal and the names of snapshots. Raises `Refusal` on a server of 0.3.0."""
         ...
 
     async def directories(self, environment: str) -> Sequence[Location]:

@@ -61,7 +61,7 @@ class Backups:
 def _file_of(entry: OperationRecord) -> Location | None:
     """The FILE argument of an entry's command `gondolier backup TARGET FILE`.
 
-    None if the path was redacted or is relative, as it could be up to 0.4.0.
+    None if the path was redacted or is relative, as it could be up to 0.3.0.
     """
     with suppress(ValueError, IndexError):
         file = shlex.split(entry.command)[3]
