@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import re
+import shutil
 import sqlite3
+import subprocess
 import tomllib
 from contextlib import closing
 from pathlib import Path
@@ -18,7 +20,9 @@ from core.store import change_history, export_file, trash
 from core.store.migrations import migrate
 from tests.manual.pages import PAGES, ROOT, table_rows
 
-RELEASES = re.findall(r"^## (.+)$", PAGES["CHANGELOG.md"], re.MULTILINE)
+SECTIONS = re.findall(r"^## (.+)$", PAGES["CHANGELOG.md"], re.MULTILINE)
+RELEASES = SECTIONS[1:] if SECTIONS[0] == "Unreleased" else SECTIONS
+COMMITS = dict(re.findall(r"^## (.+)\n\nCommit `([0-9a-f]{7,})`", PAGES["CHANGELOG.md"], re.MULTILINE))
 FORMATS_PAGE = PAGES["docs/reference/formats.md"]
 FORMATS = table_rows(FORMATS_PAGE, "Kind")
 
@@ -27,6 +31,29 @@ def test_the_changelog_begins_with_the_projects_version() -> None:
     project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
     assert RELEASES[0] == project["version"]
     assert sorted(set(RELEASES), key=lambda release: [*map(int, release.split("."))], reverse=True) == RELEASES
+
+
+def test_the_changelog_names_the_commit_of_each_release() -> None:
+    """A commit cannot name itself, so the first section gets its commit when the next one begins."""
+    assert [release for release in SECTIONS[1:] if release not in COMMITS] == []
+
+
+@pytest.mark.parametrize("release", COMMITS)
+def test_that_commit_has_the_releases_version_and_its_tag_if_there_is_one(release: str) -> None:
+    version = tomllib.loads(_git_at(release, "show", f"{COMMITS[release]}:pyproject.toml"))["project"]["version"]
+    assert version == {"0.2.0": "0.1.0"}.get(release, release)
+    tag = ("tag", "--list", f"v{release}")
+    assert _git_at(release, *tag) == _git_at(release, *tag, "--points-at", COMMITS[release])
+
+
+def test_a_call_that_an_old_server_is_said_to_refuse_got_its_route_in_the_next_release() -> None:
+    source = "".join(file.read_text(encoding="utf-8") for file in (ROOT / "core/api").rglob("*.py"))
+    claims = re.findall(r'async def (\w+)\(.*\n +""".*on a server of (\d+\.\d+\.\d+)', source)
+    assert claims
+    for call, release in claims:
+        assert not _has_route(release, call), call
+        following = SECTIONS[SECTIONS.index(release) - 1]
+        assert following not in COMMITS or _has_route(following, call), call
 
 
 def test_the_command_shows_that_version() -> None:
@@ -65,3 +92,18 @@ def test_every_format_has_a_release_and_a_commit() -> None:
 
 def _listed_formats(kind: str) -> list[str]:
     return [cells[1] for cells in FORMATS if cells[0] == kind]
+
+
+def _has_route(release: str, call: str) -> bool:
+    return bool(_git_at(release, "grep", "-lF", f"async def {call}(", COMMITS[release], "--", "core/server/routes"))
+
+
+def _git_at(release: str, *words: str) -> str:
+    """The output of a Git command that needs the release's commit; a shallow checkout or an archive lacks that."""
+    if not shutil.which("git") or _git("rev-parse", "--is-shallow-repository") != "false\n":
+        pytest.skip(f"not applicable: this checkout has no history with {release}")
+    return _git(*words)
+
+
+def _git(*words: str) -> str:
+    return subprocess.run(["git", *words], cwd=ROOT, capture_output=True, text=True, check=False).stdout
