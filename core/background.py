@@ -17,10 +17,10 @@ import msgspec
 
 from core.api.home.foreground import Outcome
 from core.api.home.losses import Loss
+from core.api.home.orders import DEPLOY, Order
 from core.api.home.prompts import Prompts
 from core.backend import Backend
-from core.backend.runs.jobs import JOBS
-from core.backend.runs.orders import DEPLOY, Order
+from core.backend.runs.orders import COMMANDS
 from core.backend.runs.process import PrintedLine
 from core.backend.runs.runner import Ending, Runner, perform
 from core.cli.environments.drafts import print_draft_notes
@@ -53,17 +53,17 @@ async def _run(environment: str, caller: str, order: Order, printer: PlainPrinte
     async with Backend.open(caller) as backend:
 
         async def work() -> Outcome:
-            if order.work.action == DEPLOY:
+            if order.action == DEPLOY:
                 await print_draft_notes(backend, environment)
             return await perform(backend.foreground, environment, order, printer)
 
         return await _runner().run(work(), backend.foreground.cancel)
 
 
-async def _run_job(environment: str, caller: str, order: Order, printer: PlainPrinter) -> Ending:
+async def _run_command(environment: str, caller: str, order: Order, printer: PlainPrinter) -> Ending:
     # Passing prompts makes the run behave as at a terminal: it causes no loss that was not accepted.
     async with open_for_command(Prompts(_refuse_secret, _accept_nothing), caller=caller) as backend:
-        work = JOBS[order.work.action](backend, environment, order, printer)
+        work = COMMANDS[order.action](backend, environment, order, printer)
         return await _runner().run(work, backend.foreground.cancel)
 
 
@@ -91,7 +91,7 @@ def main() -> None:
     environment, caller = sys.argv[1:]
     order = msgspec.json.decode(sys.stdin.buffer.read(), type=decodable(Order))
     with os.fdopen(_reserve_output(), "wb") as answers:
-        run, printer = _run_job if order.work.action in JOBS else _run, _AnsweringPrinter(answers)
+        run, printer = _run_command if order.action in COMMANDS else _run, _AnsweringPrinter(answers)
         ending = asyncio.run(run(environment, caller, order, printer))
         printer.answer(ending)
     message = f"{ending.state}: {ending.message}" if ending.failure else ending.message

@@ -26,11 +26,11 @@ if TYPE_CHECKING:
     from core.api.home.environments import EnvironmentsApi
     from core.api.home.foreground import ForegroundApi
     from core.api.home.guards import GuardsApi
-    from core.api.home.jobs import JobsApi
     from core.api.home.journal import JournalApi
     from core.api.home.kubeconfigs import KubeconfigsApi
     from core.api.home.machines import MachinesApi
     from core.api.home.maintenance import MaintenanceApi
+    from core.api.home.orders import OrdersApi
     from core.api.home.orphans import OrphansApi
     from core.api.home.plans import PlansApi
     from core.api.home.proposals import ProposalsApi
@@ -132,7 +132,7 @@ class ConsoleApi(Protocol):
     def kubeconfigs(self) -> KubeconfigsApi: ...
 
     @property
-    def jobs(self) -> JobsApi: ...
+    def orders(self) -> OrdersApi: ...
 
     @property
     def team(self) -> ConsoleTeamApi:

@@ -33,7 +33,7 @@ if TYPE_CHECKING:
     from core.backend.records import Records
     from core.backend.runs.background import Runs
     from core.backend.runs.foreground import ForegroundRuns
-    from core.backend.runs.jobs import Jobs
+    from core.backend.runs.orders import Orders
     from core.backend.runs.plans import Plans
 
 __all__ = ["Backend"]
@@ -77,10 +77,10 @@ class Backend(BaseBackend):
         return self._hosted(Runs(self.records, self.documents))
 
     @cached_property
-    def jobs(self) -> Jobs:
-        from core.backend.runs.jobs import Jobs
+    def orders(self) -> Orders:
+        from core.backend.runs.orders import Orders
 
-        return self._hosted(Jobs(self.store))
+        return self._hosted(Orders(self.store))
 
     @cached_property
     def plans(self) -> Plans:

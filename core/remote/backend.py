@@ -32,9 +32,9 @@ if TYPE_CHECKING:
     from core.api.home.documents import DocumentsApi
     from core.api.home.environments import EnvironmentsApi
     from core.api.home.foreground import ForegroundApi
-    from core.api.home.jobs import JobsApi
     from core.api.home.kubeconfigs import KubeconfigsApi
     from core.api.home.maintenance import MaintenanceApi
+    from core.api.home.orders import OrdersApi
     from core.api.home.orphans import OrphansApi
     from core.api.home.plans import PlansApi
     from core.api.home.prompts import Prompts
@@ -130,12 +130,9 @@ class TeamBackend(BaseBackend):
         return AllRuns(self._router, self._local.runs, ServerRuns(self.client, self.tasks))
 
     @property
-    def jobs(self) -> JobsApi:
-        """The part for background jobs, which is always local.
-
-        A job's process has this home's login, and its files are on this computer.
-        """
-        return self._local.jobs
+    def orders(self) -> OrdersApi:
+        """Orders always start here: their process uses this home's login, and files on this computer."""
+        return self._local.orders
 
     @cached_property
     def plans(self) -> PlansApi:

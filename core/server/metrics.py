@@ -9,8 +9,8 @@ from typing import get_args
 from prometheus_client import CollectorRegistry, ProcessCollector, generate_latest
 from prometheus_client.core import GaugeMetricFamily
 
+from core.api.home import orders
 from core.api.status import EnvironmentStatus, Health
-from core.backend.runs import orders
 from core.environment.backups.freshness import last_verified
 from core.server.access.callers import SERVER, Caller
 from core.server.service import Service

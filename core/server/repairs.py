@@ -5,9 +5,9 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterator, Mapping
 
+from core.api.home.orders import REPAIR, Order
 from core.api.status import ComponentStatus, EnvironmentStatus
 from core.api.team.errors import failure_of
-from core.backend.runs.orders import REPAIR, Order, Work
 from core.environment.repair import policy
 from core.environment.runs import REPLACE
 from core.model.schema.cluster import KubernetesCluster, Repair
@@ -82,7 +82,7 @@ class Repairs:
             reason = policy.objection(repair, status, machine) or policy.ceiling(repair, attempts, now)
             reason = reason or self._guard(place)
             if not (reason or policy.is_pausing(repair, attempts, now)):
-                enqueue_own(service, record, Order(work=Work(action=REPAIR, target=f"{cluster}/{machine}")))
+                enqueue_own(service, record, Order(REPAIR, f"{cluster}/{machine}"))
                 self._away_since.pop(place)
         if reason and self._objections.get(place) != reason:
             self._objections[place] = reason

@@ -9,10 +9,10 @@ from functools import partial
 from pathlib import Path
 from typing import TypeVar
 
+from core.api.home.orders import Order
 from core.api.team.errors import Failure
 from core.backend import Backend
 from core.backend.journal import Journal
-from core.backend.runs.orders import Work
 from core.backend.worker import Worker
 from core.model.deliveries import Delivery, deliveries
 from core.server.access.callers import SERVER, Caller, caller_of
@@ -59,21 +59,21 @@ class Service:
     async def call(self, function: Callable[..., T], *arguments: object) -> T:
         return await asyncio.to_thread(function, *arguments)
 
-    def backend(self, name: str, work: Work | None = None) -> Backend:
-        """A backend that acts in a caller's name; for some `work`, it deploys that document instead of the draft."""
+    def backend(self, name: str, order: Order | None = None) -> Backend:
+        """A backend that acts in a caller's name. Given an order, it deploys the order's document, not the draft."""
         backend = Backend(self.store.for_caller(name), worker=self.worker)
-        if work is not None:
-            backend.records.draft_to_deploy = partial(self._draft_of, name, work)
+        if order is not None:
+            backend.records.draft_to_deploy = partial(self._draft_of, name, order)
         return backend
 
-    def _draft_of(self, author: str, work: Work, environment: str) -> Draft | None:
+    def _draft_of(self, author: str, order: Order, environment: str) -> Draft | None:
         """The author's own draft if it is this document, because a deployment then removes it."""
-        if work.document is None:
+        if order.document is None:
             return None
         own = self.store.drafts.of(environment, author)
-        if own is not None and own.document == work.document:
-            return replace(own, base=work.base)
-        return Draft(0, environment, work.document, work.base, author, 0.0)
+        if own is not None and own.document == order.document:
+            return replace(own, base=order.base)
+        return Draft(0, environment, order.document, order.base, author, 0.0)
 
     def confinement(self, environment: str) -> Confinement:
         return Confinement(environment, self.settings_file, partial(self._secret, environment))

@@ -8,8 +8,8 @@ import time
 from datetime import datetime, timedelta
 from pathlib import Path
 
-from core.backend.runs import orders
-from core.backend.runs.orders import Order, Work
+from core.api.home import orders
+from core.api.home.orders import Order
 from core.environment.applications.charts import chart_cache
 from core.server.access.callers import SERVER
 from core.server.service import Service
@@ -59,7 +59,7 @@ def _queue_nightly_tasks(service: Service) -> None:
             for action in (
                 (orders.MAINTAIN, orders.CHECK_DRIFT) if record.document and record.name not in waiting else ()
             ):
-                enqueue_own(service, record, Order(work=Work(action=action)))
+                enqueue_own(service, record, Order(action))
 
 
 def _tidy(service: Service) -> None:

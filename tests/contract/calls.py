@@ -15,9 +15,9 @@ import core.api
 from core.api.backend import BackendApi, ConsoleApi
 from core.api.home.artifacts import BundleOptions
 from core.api.home.backups import RestorePoint
-from core.api.home.jobs import Job
 from core.api.home.losses import Consent
 from core.api.home.maintenance import Retention
+from core.api.home.orders import Order
 from core.api.home.proposals import ProposalRequest
 from core.api.live.changes import ChangesQuery
 from core.api.live.comparison import NamespaceRef
@@ -202,9 +202,9 @@ CALLS: Mapping[str, Mapping[str, Call]] = {
         "maintain": raises(NotFound, "nope", Lines(), Retention()),
         "rotate": raises(NotFound, "lab", "nope", "authorities", Lines()),
     },
-    "jobs": {
-        "run": raises(NotFound, Job("maintain", "nope"), Lines()),
-        "cancel": raises(Refusal, Job("maintain", "lab")),
+    "orders": {
+        "run": raises(NotFound, "nope", Order("maintain"), Lines()),
+        "cancel": raises(Refusal, "lab", Order("maintain")),
     },
     "transfer": {
         "export": raises(Refusal, "lab", NO_FILE, passphrase),

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from core.api.home.jobs import Job
+from core.api.home.orders import Order
 from tests.server.serving import backend_of, until
 from tests.simulator.console import after, back_up_and_verify, console_of
 from tests.simulator.home import Home, document
@@ -64,12 +64,12 @@ async def test_a_lost_quorum_is_recovered(home: Home) -> None:
         await guide.see("the run's end", "Deployment 2 of lab", "● succeeded")
 
 
-async def test_a_job_is_cancelled_gracefully(home: Home) -> None:
+async def test_an_order_is_cancelled_gracefully(home: Home) -> None:
     # So that most of the rotation is left when it is cancelled.
     home.run("simulator", "inject", "slow-machine", "lab/kube-1", "factor=10")
-    job, progress = Job("rotate", "lab", "alpha", keys="authorities"), Progress("lab", time.time)
+    order, progress = Order("rotate", "alpha", keys="authorities"), Progress("lab", time.time)
     async with backend_of(home) as backend:
-        running = asyncio.create_task(backend.jobs.run(job, progress))
+        running = asyncio.create_task(backend.orders.run("lab", order, progress))
         await progress.begun.wait()
-        await backend.jobs.cancel(job)
+        await backend.orders.cancel("lab", order)
         assert (await running).state == (await backend.runs.list("lab"))[0].state == "cancelled"

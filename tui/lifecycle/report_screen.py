@@ -1,4 +1,4 @@
-"""The report of a job or of a server's task, as it arrives."""
+"""The report of an order or of a server's task, as it arrives."""
 
 from __future__ import annotations
 

@@ -112,7 +112,7 @@ class ConsoleTeamApi(Protocol):
 
 
 class TeamApi(ConsoleTeamApi, Protocol):
-    """The console's team interface, plus the calls that only commands and jobs make."""
+    """The console's team interface, plus the calls that only commands and orders make."""
 
     async def plan_file(
         self, environment: str, document: DocumentFile, take_over: Collection[str] = (), only: Collection[str] = ()

@@ -1,4 +1,4 @@
 """Plans and runs in the foreground and background, with the consent that they need and their history.
 
-A server's tasks use its `orders` and its `runner`, too. The steps themselves are in `core.environment`.
+A server's tasks also use its `runner`. The steps themselves are in `core.environment`.
 """

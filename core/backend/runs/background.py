@@ -8,6 +8,7 @@ from collections.abc import AsyncIterator, Sequence
 from dataclasses import replace
 
 from core.actions.declared import UPKEEP
+from core.api.home.orders import DEPLOY, DESTROY, Order
 from core.api.home.runs import PlanStep, Preview, RunRecord
 from core.api.status import DeploymentStatus, ReportLine
 from core.backend.documents.drafts import Documents
@@ -20,7 +21,6 @@ from core.backend.runs.consent import (
     refuse_guarded_removals,
     refuse_removal,
 )
-from core.backend.runs.orders import DEPLOY, DESTROY, Order, Work
 from core.backend.runs.plans import Plans
 from core.backend.runs.preview import preview_of
 from core.backend.runs.process import POLL_SECONDS, background_process
@@ -68,12 +68,12 @@ class Runs:
     async def deploy(self, environment: str, accepted: Sequence[str] = ()) -> None:
         self._records.record(environment)
         self._records.require_writable(environment)
-        await self._start(environment, Order(work=Work(action=DEPLOY), accepted=tuple(accepted)))
+        await self._start(environment, Order(DEPLOY, accepted=tuple(accepted)))
 
     async def act(self, environment: str, component: str, action: str, accepted: Sequence[str] = ()) -> None:
         self._records.require_writable(environment)
         self._records.check_action(environment, component, action)
-        await self._start(environment, Order(work=Work(action=action, target=component), accepted=tuple(accepted)))
+        await self._start(environment, Order(action, component, accepted=tuple(accepted)))
 
     async def action_steps(self, environment: str, place: str, action: str, count: int | None) -> Sequence[PlanStep]:
         if count is None:
@@ -85,9 +85,7 @@ class Runs:
     ) -> None:
         self._records.record(environment)
         self._records.require_writable(environment)
-        await self._start(
-            environment, Order(work=Work(action=action, target=place, count=count), accepted=tuple(accepted))
-        )
+        await self._start(environment, Order(action, place, count=count, accepted=tuple(accepted)))
 
     async def cancel(self, environment: str) -> None:
         if not await request_cancel(self._store.home, environment):
@@ -146,7 +144,7 @@ class Runs:
 
     async def destroy(self, environment: str) -> None:
         self._records.record(environment)
-        await self._start(environment, Order(work=Work(action=DESTROY)))
+        await self._start(environment, Order(DESTROY))
 
     async def removal(self, environment: str, action: str = "destroy") -> Sequence[str]:
         # Refuse now, before the user is asked to type any names.

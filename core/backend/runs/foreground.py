@@ -8,6 +8,7 @@ from functools import partial
 
 from core.actions.declared import UPKEEP
 from core.api.home.foreground import Outcome
+from core.api.home.orders import Order
 from core.api.home.printer import Printer, StagePrinter
 from core.backend.records import Records
 from core.backend.runs.actions import action_context
@@ -21,7 +22,6 @@ from core.backend.runs.consent import (
 )
 from core.backend.runs.counts import scaling_to
 from core.backend.runs.evictions import refuse_guarded_evictions
-from core.backend.runs.orders import Work
 from core.backend.runs.outcome import outcome_of
 from core.backend.runs.removal import forget
 from core.engine.consent import CONSENT_NOT_REQUIRED, Consent, NotAccepted
@@ -135,13 +135,13 @@ class ForegroundRuns:
             self._withdraw_replacement(environment, component)
         return outcome
 
-    async def set_count(self, environment: str, work: Work, printer: Printer, consent: Consent) -> Outcome:
-        """Scale to the work's count in one run."""
+    async def set_count(self, environment: str, order: Order, printer: Printer, consent: Consent) -> Outcome:
+        """Scale to the order's count in one run."""
         deployed = self._records.deployed(environment)
-        action, times = scaling_to(deployed, work.action, work.target, work.count)
+        action, times = scaling_to(deployed, order.action, order.target, order.count)
         if times:
-            return await self.act(environment, work.target, action, printer, consent, times=times)
-        text = f"no change: the count of {work.action.removeprefix('set-')} of {work.target} is {work.count}"
+            return await self.act(environment, order.target, action, printer, consent, times=times)
+        text = f"no change: the count of {order.action.removeprefix('set-')} of {order.target} is {order.count}"
         return Outcome("succeeded", text, deployed.provider.SIMULATED)
 
     async def _keep_up(self, upkeep: Upkeep, printer: Printer, entry: OpenEntry, consent: Consent) -> Outcome:

@@ -1,49 +1,114 @@
-"""What a background run or a server's task is to do; a server stores it in this form."""
+"""Starts and follows the console's orders, and maps each action to the backend call that its process makes."""
 
 from __future__ import annotations
 
-import msgspec
+import asyncio
+from collections.abc import Awaitable, Callable, Mapping
 
-DEPLOY, DESTROY, MAINTAIN, CHECK_DRIFT = "deploy", "destroy", "maintain", "check-drift"
-RESTORE, RECOVER, ROTATE = "restore", "recover", "rotate"
-EXPORT, BACKUP, IMPORT, HAND_OVER = "export", "backup", "import", "hand-over"
-MOVE, DEPLOY_PLAN = "move", "deploy-plan"
-REPAIR, VERIFY_BACKUP, FETCH_BACKUP = "repair", "verify-backup", "fetch-backup"
-
-
-class Work(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """An action on a `target` of the environment: what a plan is about.
-
-    A deployment has the `document` of a draft with its `base`, or else takes the deployed one. `file` is a snapshot or
-    an upload, by its path in the home. `keys` are those to rotate.
-    """
-
-    action: str
-    target: str = ""
-    document: str | None = None
-    base: int = 0
-    take_over: tuple[str, ...] = ()
-    only: tuple[str, ...] = ()
-    count: int = 0
-    keys: str = ""
-    file: str = ""
-    volumes: bool = False
-    roll_back: bool = False
+from core.api.backend import BackendApi
+from core.api.home import orders
+from core.api.home.backups import RestorePoint
+from core.api.home.foreground import Outcome
+from core.api.home.maintenance import Retention
+from core.api.home.orders import Order
+from core.api.home.printer import Printer
+from core.api.home.prompts import known_passphrase
+from core.backend.runs.process import POLL_SECONDS, BackgroundProcess, background_process
+from core.engine.consent import Consent
+from core.engine.step import Level
+from core.store.buckets.path import location
+from core.store.store import Store
+from core.support.errors import Refusal
 
 
-class Order(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """Work with the losses that its owner accepts, and the stored `plan` that it must not exceed.
+class Orders:
+    """Implements `OrdersApi`."""
 
-    A server seals the `passphrase`; a background process gets it through a pipe. `author` is the owner's name in the
-    home that an environment moves from. `retention` are the number and the days of snapshots to keep. An order
-    `by_alert` starts a cool-down.
-    """
+    def __init__(self, store: Store) -> None:
+        self._store = store
+        self._followed: dict[tuple[str, Order], BackgroundProcess] = {}
 
-    work: Work
-    accepted: tuple[str, ...] = ()
-    any_loss: bool = False
-    plan: int | None = None
-    passphrase: bytes = b""
-    author: str = ""
-    retention: tuple[int, float] | None = None
-    by_alert: bool = False
+    async def run(self, environment: str, order: Order, printer: Printer) -> Outcome:
+        if (environment, order) in self._followed:
+            raise Refusal("this is already in progress", where=environment)
+        with background_process(self._store, environment, order) as process:
+            self._followed[environment, order] = process
+            try:
+                return await _follow(process, printer)
+            finally:
+                del self._followed[environment, order]
+
+    async def cancel(self, environment: str, order: Order) -> None:
+        if (environment, order) not in self._followed:
+            raise Refusal("this is not in progress", where=environment)
+        self._followed[environment, order].cancel()
+
+
+async def _follow(process: BackgroundProcess, printer: Printer) -> Outcome:
+    while True:
+        # Check before reading, or the last lines of the report could be missed.
+        has_ended = process.has_ended
+        for line in process.new_lines():
+            printer.line(*line)
+        if has_ended:
+            return process.outcome()
+        await asyncio.sleep(POLL_SECONDS)
+
+
+async def _backup(backend: BackendApi, environment: str, order: Order, printer: Printer) -> Outcome:
+    def report(text: str, level: Level = "info") -> None:
+        printer.line("", "", level, text)
+
+    passphrase = known_passphrase(order.passphrase.decode())
+    target = f"{environment}/{order.target}".rstrip("/")
+    message = await backend.transfer.backup(
+        target, location(order.file), passphrase, report, with_volumes=order.volumes
+    )
+    return Outcome("succeeded", message)
+
+
+async def _export(backend: BackendApi, environment: str, order: Order, printer: Printer) -> Outcome:
+    passphrase = known_passphrase(order.passphrase.decode())
+    return Outcome("succeeded", await backend.transfer.export(environment, location(order.file), passphrase))
+
+
+async def _maintain(backend: BackendApi, environment: str, order: Order, printer: Printer) -> Outcome:
+    return await backend.maintenance.maintain(environment, printer, Retention(*order.retention or ()))
+
+
+async def _rotate(backend: BackendApi, environment: str, order: Order, printer: Printer) -> Outcome:
+    return await backend.maintenance.rotate(environment, order.target, order.keys, printer)
+
+
+async def _restore(backend: BackendApi, environment: str, order: Order, printer: Printer) -> Outcome:
+    point = RestorePoint(environment, location(order.file), order.volumes, order.passphrase.decode())
+    return await backend.restores.restore(point, printer, order.accepted, roll_back=order.roll_back)
+
+
+async def _recover(backend: BackendApi, environment: str, order: Order, printer: Printer) -> Outcome:
+    return await backend.restores.recover(environment, order.target, printer, order.accepted)
+
+
+async def _move(backend: BackendApi, environment: str, order: Order, printer: Printer) -> Outcome:
+    move = backend.team.move_to_server if order.action == orders.MOVE_TO_SERVER else backend.team.move_home
+    return await move(environment, printer)
+
+
+async def _deploy_plan(backend: BackendApi, environment: str, order: Order, printer: Printer) -> Outcome:
+    assert order.plan is not None, "this order names its plan"
+    consent = Consent(frozenset(order.accepted), needed=True)
+    return await backend.team.deploy_plan(environment, order.plan, printer, consent)
+
+
+COMMANDS: Mapping[str, Callable[[BackendApi, str, Order, Printer], Awaitable[Outcome]]] = {
+    orders.BACKUP: _backup,
+    orders.EXPORT: _export,
+    orders.MAINTAIN: _maintain,
+    orders.ROTATE: _rotate,
+    orders.RESTORE: _restore,
+    orders.RECOVER: _recover,
+    orders.MOVE_TO_SERVER: _move,
+    orders.MOVE_HOME: _move,
+    orders.DEPLOY_PLAN: _deploy_plan,
+}
+"""The actions that run like a command: their process opens the backend with the home's login to a server, if any."""

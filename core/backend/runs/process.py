@@ -14,8 +14,8 @@ from urllib.parse import quote
 import msgspec
 
 from core.api.home.foreground import Outcome
+from core.api.home.orders import Order
 from core.api.team.errors import error_of
-from core.backend.runs.orders import Order
 from core.backend.runs.runner import Ending, start_process
 from core.engine.lock import require_no_active_run
 from core.store.home import private_directory

@@ -8,11 +8,11 @@ from dataclasses import dataclass
 from functools import partial
 
 from core.api.home.foreground import Outcome
+from core.api.home.orders import REPAIR
 from core.api.home.printer import Printer
 from core.api.status import ComponentStatus
 from core.backend.records import Records
 from core.backend.runs.foreground import ForegroundRuns
-from core.backend.runs.orders import REPAIR
 from core.cluster.nodes.spreading import note_failover, spread
 from core.cluster.updates.node_update import is_ready
 from core.engine.consent import Consent

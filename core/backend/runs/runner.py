@@ -13,11 +13,11 @@ from typing import IO, cast
 
 from core.api.access import COUNT_ACTIONS
 from core.api.home.foreground import Outcome
+from core.api.home.orders import DEPLOY, DESTROY, Order
 from core.api.home.printer import Printer
 from core.api.team.errors import Failure, failure_of
 from core.api.team.tasks import TaskState
 from core.backend.runs.foreground import ForegroundRuns
-from core.backend.runs.orders import DEPLOY, DESTROY, Order
 from core.engine.consent import Consent
 from core.engine.plan import describe_error
 from core.engine.tracebacks import log_traceback
@@ -54,14 +54,14 @@ def start_process(
 
 async def perform(runs: ForegroundRuns, environment: str, order: Order, printer: Printer) -> Outcome:
     """Deploy, destroy, or act on a component."""
-    work, consent = order.work, Consent(frozenset(order.accepted), needed=not order.any_loss)
-    if work.action == DEPLOY:
-        return await runs.deploy(environment, printer, work.take_over, consent, work.only)
-    if work.action == DESTROY:
+    consent = Consent(frozenset(order.accepted), needed=not order.any_loss)
+    if order.action == DEPLOY:
+        return await runs.deploy(environment, printer, order.take_over, consent, order.only)
+    if order.action == DESTROY:
         return await runs.destroy(environment, printer)
-    if work.action in COUNT_ACTIONS:
-        return await runs.set_count(environment, work, printer, consent)
-    return await runs.act(environment, work.target, work.action, printer, consent)
+    if order.action in COUNT_ACTIONS:
+        return await runs.set_count(environment, order, printer, consent)
+    return await runs.act(environment, order.target, order.action, printer, consent)
 
 
 class Runner:

@@ -10,10 +10,10 @@ from fastapi import APIRouter, Body, Path, Query
 from pydantic import BaseModel, Field
 
 from core.actions import ACTIONS, Action
+from core.api.home.orders import Order
 from core.api.team.errors import InvalidRequest
 from core.api.team.tasks import Task
 from core.backend.records import Records
-from core.backend.runs.orders import Order, Work
 from core.model.environment import Environment
 from core.model.schema.machine_names import machines
 from core.server.access.callers import Caller
@@ -122,7 +122,7 @@ async def start_action(
 ) -> Task:
     """Queue an action."""
     body = body or ActionRequest()
-    return await queue.submit(request, body.order(Work(action=action, target=_target(component, body.part))))
+    return await queue.submit(request, body.applied_to(Order(action, _target(component, body.part))))
 
 
 @router.put("/environments/{environment}/components/{component}/counts/{counted}", status_code=202)
@@ -134,8 +134,8 @@ async def set_count(
     new: NewCount,
 ) -> Task:
     """Queue a scaling to a count, in one run; a file that has not changed this count does not undo it."""
-    work = Work(action=f"set-{counted}", target=_target(component, new.pool), count=new.count)
-    return await queue.submit(request, new.order(work))
+    order = Order(f"set-{counted}", _target(component, new.pool), count=new.count)
+    return await queue.submit(request, new.applied_to(order))
 
 
 @router.post("/environments/{environment}/components/{component}/actions/{action}/alerts")
@@ -153,13 +153,13 @@ async def receive_alert(
 
     It never accepts a loss. What is not possible now gets status 200, because Alertmanager would only repeat it.
     """
-    work = Work(action=action, target=_target(component, part))
-    request.caller.require(action, request.name, work.target)
+    order = Order(action, _target(component, part), by_alert=True)
+    request.caller.require(action, request.name, order.target)
     if (seconds := parse_period(cool_down)) is None:
         raise InvalidRequest(f"cool_down {cool_down!r}: write 90s, 10m or 1h")
     if notification.status != "firing":
         return Reaction(reason="the alert is resolved")
     try:
-        return Reaction(await queue.submit(request, Order(work=work, by_alert=True), seconds))
+        return Reaction(await queue.submit(request, order, seconds))
     except Refusal as refusal:
         return Reaction(reason=str(refusal))

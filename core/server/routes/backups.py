@@ -10,10 +10,10 @@ from typing import Annotated
 from fastapi import APIRouter, Path
 from fastapi.responses import StreamingResponse
 
+from core.api.home import orders
+from core.api.home.orders import Order
 from core.api.team.tasks import StoredBackup, Task
 from core.backend.maintenance.transfer import backup_file
-from core.backend.runs import orders
-from core.backend.runs.orders import Order, Work
 from core.environment.backups.listing import ListedBackup, list_backups
 from core.server.backups import own_backups, verify_own_backup
 from core.server.routes.bodies import Body, Passphrase
@@ -47,7 +47,7 @@ async def verify_stored_backup(request: Member, queue: Queue, backup: Name) -> T
     """Queue the reading of a backup's snapshots, keys and volumes; the task fails if one is damaged."""
     request.caller.require("restore", request.name)
     await request.call(find_backup, request.record, backup)
-    return await queue.submit(request, Order(work=Work(action=orders.VERIFY_BACKUP, target=backup)))
+    return await queue.submit(request, Order(orders.VERIFY_BACKUP, backup))
 
 
 @router.post("/environments/{environment}/backups/{backup}/copies", status_code=202)
@@ -55,8 +55,7 @@ async def copy_stored_backup(request: Member, queue: Queue, backup: Name, copy: 
     """Queue the writing of a backup with the caller's passphrase; the caller then downloads the task's file."""
     request.caller.require("export", request.name)
     await request.call(find_backup, request.record, backup)
-    work = Work(action=orders.FETCH_BACKUP, target=backup)
-    return await queue.submit(request, Order(work=work, passphrase=sealed(request, copy.passphrase)))
+    return await queue.submit(request, Order(orders.FETCH_BACKUP, backup, passphrase=sealed(request, copy.passphrase)))
 
 
 @router.get("/backups")

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import base64
+from dataclasses import replace
 from typing import Annotated, Any
 
 from pydantic import BaseModel, ConfigDict, Field, PlainValidator, WithJsonSchema
 
-from core.backend.runs.orders import Order, Work
+from core.api.home.orders import Order
 from core.model.attachments.paths import Attachment
 from core.model.base import Boolean, Integer, invalid_value
 from core.server.tasks.documents import Upload
@@ -69,5 +70,5 @@ class Acceptance(Body):
     accept_losses: Words = Field((), description="The names of losses, as the plan lists them.")
     accept_any_loss: Boolean = Field(False, description="It has no effect in a protected environment.")
 
-    def order(self, work: Work, plan: int | None = None) -> Order:
-        return Order(work=work, accepted=self.accept_losses, any_loss=self.accept_any_loss, plan=plan)
+    def applied_to(self, order: Order) -> Order:
+        return replace(order, accepted=self.accept_losses, any_loss=self.accept_any_loss)

@@ -3,19 +3,18 @@
 from __future__ import annotations
 
 import hashlib
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Annotated, Literal
 
 from fastapi import APIRouter, Request
 from fastapi.responses import FileResponse
-from msgspec.structs import replace
 from pydantic import Field
 from starlette.background import BackgroundTask
 
+from core.api.home import orders
 from core.api.home.backups import LastBackup
+from core.api.home.orders import Order
 from core.api.team.tasks import Message, Task
-from core.backend.runs import orders
-from core.backend.runs.orders import Order, Work
 from core.backend.runs.removal import hand_over
 from core.cluster.etcd.snapshots import cluster_of
 from core.engine.lock import acquire
@@ -110,8 +109,8 @@ async def export(request: Member, queue: Queue, export: Export) -> Task:
     request.caller.require("export", request.name)
     if export.kind == orders.HAND_OVER and plans.asks_approval(request.service, request.record):
         request.caller.require_administrator("move an environment whose losses need approval")
-    work = Work(action=export.kind, target=export.component, volumes=export.volumes)
-    return await queue.submit(request, Order(work=work, passphrase=sealed(request, export.passphrase)))
+    order = Order(export.kind, export.component, volumes=export.volumes, passphrase=sealed(request, export.passphrase))
+    return await queue.submit(request, order)
 
 
 @router.get(
@@ -156,12 +155,11 @@ async def import_environment(request: MaybeNewEnvironment, queue: Queue, moved: 
     request.caller.require_administrator("bring a file with keys to the server")
     if task := await queue.repeated(request):
         return task
-    work = Work(action=orders.IMPORT, file=_uploaded(request, moved.upload))
-    origin = await request.call(_origin, request.name, work.file)
+    file = _uploaded(request, moved.upload)
+    origin = await request.call(_origin, request.name, file)
     await request.call(store_secrets, request.caller, request.name, origin, moved.secrets)
-    return await queue.submit(
-        request, Order(work=work, passphrase=sealed(request, moved.passphrase), author=moved.author)
-    )
+    order = Order(orders.IMPORT, file=file, passphrase=sealed(request, moved.passphrase), author=moved.author)
+    return await queue.submit(request, order)
 
 
 def _origin(service: Service, environment: str, file: str) -> str:
@@ -193,32 +191,32 @@ async def list_snapshots(request: Member) -> list[str]:
 @router.post("/environments/{environment}/restore/consequences")
 async def describe_restore(request: Member, restore: Restore) -> list[str]:
     """What a restore would do, in sentences."""
-    work = await _restoring(request, restore)
-    point = await restore_point(request.service, request.backend, request.name, work, restore.passphrase)
+    order = await _restoring(request, restore)
+    point = await restore_point(request.service, request.backend, request.name, order, restore.passphrase)
     return await request.backend.restores.describe_restore(point, restore.accept_losses, roll_back=restore.roll_back)
 
 
 @router.post("/environments/{environment}/restore", status_code=202)
 async def restore_environment(request: Member, queue: Queue, restore: Restore) -> Task:
     """Queue a restore; unless the environment is protected, this accepts what that loses."""
-    order = restore.order(await _restoring(request, restore))
+    order = restore.applied_to(await _restoring(request, restore))
     return await queue.submit(request, replace(order, passphrase=sealed(request, restore.passphrase)))
 
 
-async def _restoring(request: EnvironmentRequest, restore: Restore) -> Work:
+async def _restoring(request: EnvironmentRequest, restore: Restore) -> Order:
     names = await list_snapshots(request)
     if restore.upload is None and restore.snapshot.endswith(SUFFIX):
         await request.call(stored_backups.find_backup, request.record, restore.snapshot)
         file = f"{stored_backups.PREFIX}{restore.snapshot}"
-        return Work(action=orders.RESTORE, file=file, volumes=restore.volumes, roll_back=restore.roll_back)
+        return Order(orders.RESTORE, file=file, volumes=restore.volumes, roll_back=restore.roll_back)
     if restore.upload is None and restore.snapshot not in names:
         raise NotFound(
             f"there is no snapshot {restore.snapshot}", fix=name_advice(restore.snapshot, names[::-1], "the server has")
         )
     file = _uploaded(request, restore.upload) if restore.upload else f"snapshots/{request.name}/{restore.snapshot}"
-    work = Work(action=orders.RESTORE, file=file, volumes=restore.volumes, roll_back=restore.roll_back)
-    require_permission(request.caller, request.name, work)
-    return work
+    order = Order(orders.RESTORE, file=file, volumes=restore.volumes, roll_back=restore.roll_back)
+    require_permission(request.caller, request.name, order)
+    return order
 
 
 def _uploaded(request: NamedRequest, upload: str) -> str:

@@ -7,10 +7,10 @@ from typing import Annotated, Literal
 from fastapi import APIRouter, Path
 from pydantic import Field
 
+from core.api.home import orders
+from core.api.home.orders import Order
 from core.api.home.trash import TrashListing
 from core.api.team.tasks import Message, Task
-from core.backend.runs import orders
-from core.backend.runs.orders import Order, Work
 from core.model.base import Integer
 from core.server.access.callers import Caller
 from core.server.routes.bodies import Acceptance, Body, Word
@@ -46,22 +46,20 @@ async def maintain(request: Member, queue: Queue, retention: Retention | None = 
     """Queue what the server does each night; it never keeps fewer snapshots and backups than its settings say."""
     settings = request.service.settings
     kept = (max(retention.keep, settings.keep), max(retention.days, settings.days)) if retention else None
-    return await queue.submit(request, Order(work=Work(action=orders.MAINTAIN), retention=kept))
+    return await queue.submit(request, Order(orders.MAINTAIN, retention=kept))
 
 
 @router.post("/environments/{environment}/drift-check", status_code=202)
 async def check_drift(request: Member, queue: Queue) -> Task:
     """Queue a plan of the deployed document; the task fails if the plan has steps."""
-    return await queue.submit(request, Order(work=Work(action=orders.CHECK_DRIFT)))
+    return await queue.submit(request, Order(orders.CHECK_DRIFT))
 
 
 @router.post("/environments/{environment}/rotation", status_code=202)
 async def rotate(request: Member, queue: Queue, rotation: Rotation) -> Task:
     """Queue the rotation of the authorities, which ends emergency kubeconfigs, or of the encryption key."""
     request.caller.require("rotate", request.name)
-    return await queue.submit(
-        request, Order(work=Work(action=orders.ROTATE, target=rotation.cluster, keys=rotation.keys))
-    )
+    return await queue.submit(request, Order(orders.ROTATE, rotation.cluster, keys=rotation.keys))
 
 
 @router.post("/environments/{environment}/recovery/consequences")
@@ -74,7 +72,7 @@ async def describe_recovery(request: Member, recovery: Recovery) -> list[str]:
 @router.post("/environments/{environment}/recovery", status_code=202)
 async def recover(request: Member, queue: Queue, recovery: Recovery) -> Task:
     """Queue the restart of an etcd that has lost its quorum; unless it is protected, this accepts what that loses."""
-    return await queue.submit(request, recovery.order(Work(action=orders.RECOVER, target=recovery.cluster)))
+    return await queue.submit(request, recovery.applied_to(Order(orders.RECOVER, recovery.cluster)))
 
 
 @router.get("/environments/{environment}/consequences/{action}")
@@ -87,7 +85,7 @@ async def describe_removal(request: Member, action: Literal["destroy", "abandon"
 @router.post("/environments/{environment}/destruction", status_code=202)
 async def destroy(request: Member, queue: Queue) -> Task:
     """Queue the removal of the environment with its machines and all data on them."""
-    return await queue.submit(request, Order(work=Work(action=orders.DESTROY)))
+    return await queue.submit(request, Order(orders.DESTROY))
 
 
 @router.post("/environments/{environment}/abandonment")

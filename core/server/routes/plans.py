@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Annotated, Literal, Self
 
 from fastapi import APIRouter, Query
-from msgspec.structs import replace
 from pydantic import Field, model_validator
 
 from core.actions import COMPONENT_ACTIONS
 from core.api.access import COUNT_ACTIONS
+from core.api.home.orders import DEPLOY, Order
 from core.api.home.runs import Preview
 from core.api.team.tasks import StoredPlan, Task
-from core.backend.runs.orders import DEPLOY, Work
 from core.engine.step import Loss
 from core.model.base import Integer
 from core.server.access.plan_views import shown_losses, shown_plan
@@ -70,25 +70,21 @@ class Deployment(Acceptance):
 @router.post("/environments/{environment}/plans", status_code=201)
 async def create_plan(request: MaybeNewEnvironment, body: PlanRequest) -> StoredPlan:
     """Probe the machines and store the plan; a document becomes a draft only if the environment is new."""
-    work, source, warnings = (
-        Work(action=body.action, target=body.target, count=body.count),
-        "",
-        tuple[str, ...](),
-    )
+    order, source, warnings = Order(body.action, body.target, count=body.count), "", tuple[str, ...]()
     if body.action == DEPLOY and body.document is not None:
         request.caller.require("plan", request.name)
-        work, source, warnings = await _of_document(request, body.document.upload(request.name))
+        order, source, warnings = await _of_document(request, body.document.upload(request.name))
     record = await request.service.call(request.service.environment, request.caller, request.name)
-    request.caller.require("plan" if body.action == DEPLOY else body.action, request.name, work.target)
+    request.caller.require("plan" if body.action == DEPLOY else body.action, request.name, order.target)
     if body.action == DEPLOY:
-        work = work if body.document else await request.call(_of_draft, request.caller.name, request.name)
-        work = replace(work, take_over=body.take_over, only=body.only)
+        order = order if body.document else await request.call(_of_draft, request.caller.name, request.name)
+        order = replace(order, take_over=body.take_over, only=body.only)
         request.service.enter_to_plan(request.name, request.caller)
     stored = await plans.make_plan(
         request.service,
         request.caller.name,
         request.name,
-        work,
+        order,
         source=source,
         warnings=warnings,
         person=request.caller.identity.person,
@@ -96,15 +92,15 @@ async def create_plan(request: MaybeNewEnvironment, body: PlanRequest) -> Stored
     return shown_plan(request.caller, await request.call(plans.described, record, stored))
 
 
-async def _of_document(request: NamedRequest, upload: Upload) -> tuple[Work, str, tuple[str, ...]]:
+async def _of_document(request: NamedRequest, upload: Upload) -> tuple[Order, str, tuple[str, ...]]:
     record = await request.service.call(request.service.store.environments.get, request.name)
     received = await request.call(check_upload, upload)
     if record is None:
         warnings = (await save(request, upload, received)).warnings
     else:
         warnings = (*received.warnings, *await _keep_files(request, upload, received))
-    work = Work(action=DEPLOY, document=received.checked.text, base=record.version if record else 0)
-    return work, received.source, warnings
+    order = Order(DEPLOY, document=received.checked.text, base=record.version if record else 0)
+    return order, received.source, warnings
 
 
 async def _keep_files(request: NamedRequest, upload: Upload, received: Received) -> list[str]:
@@ -113,10 +109,10 @@ async def _keep_files(request: NamedRequest, upload: Upload, received: Received)
     return await request.call(store_sent_secrets, request.caller, upload, checked.environment)
 
 
-def _of_draft(service: Service, author: str, environment: str) -> Work:
+def _of_draft(service: Service, author: str, environment: str) -> Order:
     """The draft as it is now: one that is saved while the task waits must not take its place."""
     draft = draft_of(service.store.for_caller(author), environment)
-    return Work(action=DEPLOY, document=draft.document, base=draft.base) if draft else Work(action=DEPLOY)
+    return Order(DEPLOY, document=draft.document, base=draft.base) if draft else Order(DEPLOY)
 
 
 @router.get("/environments/{environment}/plans")
@@ -156,10 +152,10 @@ async def deploy(request: Member, queue: Queue, deployment: Deployment) -> Task:
     if task := await queue.repeated(request):
         return task
     if (stored := await _chosen_plan(request, deployment)) is not None:
-        return await queue.submit(request, deployment.order(stored.basis.work, stored.plan.id))
-    work = await request.call(_of_draft, request.caller.name, request.name)
+        return await queue.submit(request, deployment.applied_to(replace(stored.basis.order, plan=stored.plan.id)))
+    order = await request.call(_of_draft, request.caller.name, request.name)
     return await queue.submit(
-        request, deployment.order(replace(work, take_over=deployment.take_over, only=deployment.only))
+        request, deployment.applied_to(replace(order, take_over=deployment.take_over, only=deployment.only))
     )
 
 

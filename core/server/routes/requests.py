@@ -11,9 +11,9 @@ from typing import Annotated, Any, TypeVar
 from fastapi import Depends, Header, Path, Request
 from fastapi.requests import HTTPConnection
 
+from core.api.home.orders import Order
 from core.api.team.tasks import Task
 from core.backend import Backend
-from core.backend.runs.orders import Order
 from core.model.schema.declaration import EnvironmentName
 from core.server.access.callers import Caller
 from core.server.parts import Parts

@@ -8,9 +8,9 @@ from dataclasses import dataclass, replace
 
 import msgspec
 
+from core.api.home.orders import Order
 from core.api.home.runs import PlanStep
 from core.api.team.tasks import StoredPlan
-from core.backend.runs.orders import Work
 from core.store.database import Database
 from core.support.decodable import decodable
 
@@ -21,9 +21,12 @@ _WITHOUT_STEPS = "SELECT id, basis, summary, '[]' AS steps, approved_by, task FR
 
 
 class Basis(msgspec.Struct, frozen=True):
-    """What a plan was made from: `source` is the digest of the document as it was sent, `secrets` their revision."""
+    """The inputs of a plan; its order has no terms.
 
-    work: Work
+    `source` is the digest of the document as it was sent, and `secrets` is the revision of the secrets that it names.
+    """
+
+    order: Order = msgspec.field(name="work")
     source: str
     secrets: str
 
@@ -89,7 +92,7 @@ class Plans:
 
 
 def _documents(records: list[PlanRecord]) -> set[str]:
-    return {record.basis.work.document for record in records if record.basis.work.document}
+    return {record.basis.order.document for record in records if record.basis.order.document}
 
 
 def _record(row: sqlite3.Row) -> PlanRecord:

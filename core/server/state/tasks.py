@@ -10,8 +10,8 @@ from dataclasses import dataclass, replace
 
 import msgspec
 
+from core.api.home.orders import TERMS, Order
 from core.api.team.tasks import Task
-from core.backend.runs.orders import Order
 from core.store.database import Database
 from core.store.environments import EnvironmentRecord
 from core.support.decodable import decodable
@@ -47,7 +47,7 @@ class Tasks:
 
     def add(self, record: TaskRecord, key: str | None = None) -> TaskRecord:
         task = record.task
-        row = (task.environment, task.state, task.created, task.owner, key, msgspec.json.encode(record).decode())
+        row = (task.environment, task.state, task.created, task.owner, key, _encode(record))
         with self._database.transaction() as connection:
             number = connection.execute("INSERT INTO tasks VALUES (NULL, ?, ?, ?, ?, ?, ?)", row).lastrowid
         return replace(record, task=replace(task, id=number or 0))
@@ -56,7 +56,7 @@ class Tasks:
         """Read, change and write a task in one transaction; the server and the task's process both do that."""
         with self._database.transaction() as connection:
             record = changed(self._select("id = ?", number)[0])
-            row = (record.task.state, msgspec.json.encode(record).decode(), number)
+            row = (record.task.state, _encode(record), number)
             connection.execute("UPDATE tasks SET state = ?, record = ? WHERE id = ?", row)
         return record
 
@@ -87,6 +87,16 @@ class Tasks:
         return [_record(row) for row in self._database.rows(f"SELECT id, record FROM tasks WHERE {condition}", values)]
 
 
+def _encode(record: TaskRecord) -> str:
+    """The database's format nests an order's action and arguments under "work", beside its terms."""
+    stored = msgspec.to_builtins(record)
+    terms = {name: stored["order"].pop(name) for name in TERMS}
+    stored["order"] = {"work": stored["order"], **terms}
+    return msgspec.json.encode(stored).decode()
+
+
 def _record(row: sqlite3.Row) -> TaskRecord:
-    record = msgspec.json.decode(row["record"], type=decodable(TaskRecord))
-    return replace(record, task=replace(record.task, id=row["id"]))
+    stored = msgspec.json.decode(row["record"])
+    stored["order"].update(stored["order"].pop("work"))
+    stored["task"]["id"] = row["id"]
+    return msgspec.convert(stored, decodable(TaskRecord))

@@ -2,21 +2,18 @@
 
 from __future__ import annotations
 
-import dataclasses
 import time
-from dataclasses import dataclass
-
-from msgspec.structs import replace
+from dataclasses import dataclass, replace
 
 from core.actions import COMPONENT_ACTIONS
 from core.api.access import COUNT_ACTIONS
+from core.api.home import orders
+from core.api.home.orders import Order
 from core.api.home.plans import Plan
 from core.api.team.errors import InvalidRequest, TooMany
 from core.api.team.tasks import ACTIVE, Task
-from core.backend.runs import orders
 from core.backend.runs.consent import refuse_removal
 from core.backend.runs.counts import refuse_role_change, scaling_to
-from core.backend.runs.orders import Order, Work
 from core.engine.consent import Consent, NotAccepted, accepting_options, loss_lines
 from core.engine.step import Loss
 from core.server import limits
@@ -36,7 +33,7 @@ _PERMISSIONS = {
     orders.VERIFY_BACKUP: "restore",
     orders.FETCH_BACKUP: "export",
 }
-"""The work that is allowed under another action's name."""
+"""The permission that an action needs, where the two have different names."""
 
 _WITHOUT_STEPS = (orders.RESTORE, orders.RECOVER)
 
@@ -59,12 +56,12 @@ class Request:
     cool_down: float = 0.0
 
 
-def require_permission(caller: Caller, environment: str, work: Work) -> None:
-    if work.action == orders.IMPORT or work.file.startswith("server/"):
+def require_permission(caller: Caller, environment: str, order: Order) -> None:
+    if order.action == orders.IMPORT or order.file.startswith("server/"):
         # A file has keys and records of machines, of which no grant can say where they lead.
         caller.require_administrator("bring a file with keys to the server")
     else:
-        caller.require(_PERMISSIONS.get(work.action, work.action), environment, work.target)
+        caller.require(_PERMISSIONS.get(order.action, order.action), environment, order.target)
 
 
 def repeated(service: Service, request: Request) -> Task | None:
@@ -77,7 +74,7 @@ def repeated(service: Service, request: Request) -> Task | None:
 
 async def submit(service: Service, request: Request, order: Order) -> Task:
     """Raises `Refusal` with the reason if the order cannot be queued."""
-    require_permission(request.caller, request.environment, order.work)
+    require_permission(request.caller, request.environment, order)
     record = await service.call(service.store.environments.get, request.environment)
     if record is not None:
         await service.call(_check, service, request, record, order)
@@ -86,19 +83,19 @@ async def submit(service: Service, request: Request, order: Order) -> Task:
 
 
 def _check(service: Service, request: Request, record: EnvironmentRecord, order: Order) -> None:
-    records, work, name = service.backend(request.caller.name, order.work).records, order.work, record.name
+    records, name = service.backend(request.caller.name, order).records, record.name
     _refuse_cool_down(service, request, order)
-    if work.action == orders.DESTROY:
+    if order.action == orders.DESTROY:
         refuse_removal(records, name, "destroy")
-    elif work.action == orders.DEPLOY:
+    elif order.action == orders.DEPLOY:
         service.confinement(name).admit(records.document_to_deploy(name)[0])
-    elif work.action in COUNT_ACTIONS:
-        scaling_to(records.deployed(name), work.action, work.target, work.count)
-    elif work.action in COMPONENT_ACTIONS:
-        records.check_action(name, work.target, work.action, queued=True)
+    elif order.action in COUNT_ACTIONS:
+        scaling_to(records.deployed(name), order.action, order.target, order.count)
+    elif order.action in COMPONENT_ACTIONS:
+        records.check_action(name, order.target, order.action, queued=True)
         if order.by_alert:
-            refuse_role_change(records.deployed(name), work.action, work.target)
-    if work.action in (orders.DEPLOY, *COUNT_ACTIONS, *COMPONENT_ACTIONS):
+            refuse_role_change(records.deployed(name), order.action, order.target)
+    if order.action in (orders.DEPLOY, *COUNT_ACTIONS, *COMPONENT_ACTIONS):
         records.require_writable(name)
     if order.plan is not None:
         _check_plan(service, record, order, plans.find_plan(service, record, order.plan))
@@ -120,7 +117,7 @@ async def _with_approval(service: Service, caller: Caller, record: EnvironmentRe
     """
     if not plans.asks_approval(service, record):
         return order
-    if not order.accepted and not await service.call(plans.ends_protection, order.work, record.name):
+    if not order.accepted and not await service.call(plans.ends_protection, order, record.name):
         return order
     stored = await service.call(_earlier_plan, service, caller, record, order) or await _new_plan(
         service, caller, record, order
@@ -137,22 +134,22 @@ async def _with_approval(service: Service, caller: Caller, record: EnvironmentRe
 def _earlier_plan(service: Service, caller: Caller, record: EnvironmentRecord, order: Order) -> PlanRecord | None:
     if order.plan is not None:
         return plans.find_plan(service, record, order.plan)
-    same = [stored for stored in service.state.plans.list(record.id) if stored.basis.work == order.work]
+    wanted = order.without_terms()
+    same = [stored for stored in service.state.plans.list(record.id) if stored.basis.order == wanted]
     valid = [stored for stored in same if not plans.staleness(service, record, stored)]
-    if order.work.action in _WITHOUT_STEPS:
+    if order.action in _WITHOUT_STEPS:
         valid = [stored for stored in valid if {*order.accepted} <= {loss.name for loss in stored.plan.losses}]
     return plans.preferred(service, caller, record, valid) if valid else None
 
 
 async def _new_plan(service: Service, caller: Caller, record: EnvironmentRecord, order: Order) -> PlanRecord:
-    work = order.work
-    if work.action not in _WITHOUT_STEPS:
-        return await plans.make_plan(service, caller.name, record.name, work, person=caller.identity.person)
-    text = f"{caller.name} accepts this loss for `{work.action}` {work.target or work.file.rpartition('/')[2]}"
+    if order.action not in _WITHOUT_STEPS:
+        return await plans.make_plan(service, caller.name, record.name, order, person=caller.identity.person)
+    text = f"{caller.name} accepts this loss for `{order.action}` {order.target or order.file.rpartition('/')[2]}"
     losses = [Loss("unknown", name, text) for name in order.accepted]
-    basis = await service.call(plans.basis_of, service, record, work)
-    plan = plans.new_plan(caller.name, record, work, Plan((), False))
-    plan = dataclasses.replace(plan, losses=tuple(losses), person=caller.identity.person)
+    basis = await service.call(plans.basis_of, service, record, order)
+    plan = plans.new_plan(caller.name, record, order, Plan((), False))
+    plan = replace(plan, losses=tuple(losses), person=caller.identity.person)
     return await service.call(plans.store_plan, service, record, plan, basis)
 
 
@@ -175,14 +172,14 @@ def enqueue_own(service: Service, record: EnvironmentRecord, order: Order) -> No
 
 
 def _new_task(environment: str, order: Order, owner: str) -> Task:
-    return Task(0, environment, order.work.action, order.work.target, owner, "queued", time.time())
+    return Task(0, environment, order.action, order.target, owner, "queued", time.time())
 
 
 def _refuse_cool_down(service: Service, request: Request, order: Order) -> None:
     record = service.store.environments.get(request.environment) if order.by_alert else None
     for earlier in service.state.tasks.list(record) if record else ():
         task = earlier.task
-        if earlier.order.by_alert and (task.action, task.target) == (order.work.action, order.work.target):
+        if earlier.order.by_alert and (task.action, task.target) == (order.action, order.target):
             if task.state in ACTIVE:
                 raise CoolingDown(f"task {task.id} of an earlier alert is {task.state}")
             if (left := (task.ended or 0) + request.cool_down - time.time()) > 0:

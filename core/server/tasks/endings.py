@@ -8,13 +8,11 @@ import time
 from contextlib import suppress
 from dataclasses import replace
 
-from msgspec.structs import replace as changed
-
 from core.api.access import COUNT_ACTIONS
+from core.api.home import orders
+from core.api.home.orders import Order
 from core.api.team.errors import Failure
 from core.api.team.tasks import ACTIVE, Task, TaskState
-from core.backend.runs import orders
-from core.backend.runs.orders import Order, Work
 from core.engine.lock import mark_interrupted
 from core.environment.runs import SCALINGS
 from core.server.service import Service
@@ -26,7 +24,7 @@ from core.support.errors import Refusal
 ATTEMPTS = 3
 
 _REPEATABLE = (orders.DESTROY, orders.ROTATE, orders.MAINTAIN)
-"""The work whose repetition completes it, and does nothing twice that would harm."""
+"""The actions that can safely be repeated after an interruption."""
 
 
 def finish(
@@ -49,7 +47,7 @@ def finish(
         subject = f"{task.action} {task.target}".strip()
         text = f"{task.environment}: {subject} by {task.owner} {state}: {message}"
         service.announce("task", task.environment, text, task=task)
-        return replace(record, task=task, order=changed(record.order, passphrase=b""), process=None)
+        return replace(record, task=task, order=replace(record.order, passphrase=b""), process=None)
 
     return service.state.tasks.change(number, ended).task
 
@@ -82,7 +80,7 @@ def settle(service: Service, number: int) -> None:
     mark_interrupted(service.store, record.task.environment)
     run = run_of(service, record)
     order = record.order if run is None else _continuation(record.order)
-    if record.order.work.action == orders.DESTROY and service.store.environments.get(record.task.environment) is None:
+    if record.order.action == orders.DESTROY and service.store.environments.get(record.task.environment) is None:
         finish(service, number, "succeeded", f"environment {record.task.environment} was removed")
     elif order is None or record.attempts >= ATTEMPTS:
         finish(
@@ -96,7 +94,6 @@ def settle(service: Service, number: int) -> None:
 
 def _continuation(order: Order) -> Order | None:
     """A run begins by storing its document, so a deployment of that completes it; to scale again would add twice."""
-    work = order.work
-    if work.action in (orders.DEPLOY, *SCALINGS, *COUNT_ACTIONS):
-        return changed(order, work=Work(action=orders.DEPLOY, take_over=work.take_over, only=work.only), plan=None)
-    return order if work.action in _REPEATABLE else None
+    if order.action in (orders.DEPLOY, *SCALINGS, *COUNT_ACTIONS):
+        return replace(order, action=orders.DEPLOY, target="", document=None, base=0, count=0, plan=None)
+    return order if order.action in _REPEATABLE else None

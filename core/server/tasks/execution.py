@@ -1,4 +1,4 @@
-"""Does the work of a task with the backend, as the command of the same name would."""
+"""Carries out a task's order with the backend, as the command of the same name would."""
 
 from __future__ import annotations
 
@@ -8,16 +8,16 @@ from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
 from pathlib import Path
 
+from core.api.home import orders
 from core.api.home.backups import RestorePoint
 from core.api.home.foreground import Outcome
 from core.api.home.maintenance import Destination, Retention
+from core.api.home.orders import Order
 from core.api.home.prompts import known_passphrase
 from core.api.team.tasks import StoredPlan
 from core.backend import Backend
 from core.backend.guards import READ_ONLY
 from core.backend.maintenance.moves import export_for_move, import_moved
-from core.backend.runs import orders
-from core.backend.runs.orders import Order, Work
 from core.backend.runs.repair import MachineRepair
 from core.backend.runs.runner import perform
 from core.engine.consent import Consent, NotAccepted, accepting_options, loss_lines
@@ -41,7 +41,7 @@ class Execution:
 
     def __init__(self, service: Service, backend: Backend, record: TaskRecord, printer: ReportWriter) -> None:
         self._service, self._backend, self._printer = service, backend, printer
-        self._task, self._order, self._work = record.task, record.order, record.order.work
+        self._task, self._order = record.task, record.order
         self._name = record.task.environment
 
     async def run(self) -> Outcome:
@@ -61,16 +61,16 @@ class Execution:
             orders.IMPORT: self._import,
             orders.HAND_OVER: self._hand_over,
         }
-        return await handlers.get(self._work.action, partial(self._perform, self._order))()
+        return await handlers.get(self._order.action, self._perform)()
 
     async def _check_plan(self, number: int) -> None:
         service, record = self._service, self._backend.records.record(self._name)
         stored = plans.find_plan(service, record, number)
         if reason := plans.staleness(service, record, stored):
             raise plans.stale(stored.plan, reason)
-        if self._work.action in (orders.RESTORE, orders.RECOVER):
+        if self._order.action in (orders.RESTORE, orders.RECOVER):
             return
-        present = await plans.probe(self._backend, self._name, self._work)
+        present = await plans.probe(self._backend, self._name, self._order)
         if reason := plans.further_changes(stored.plan, present):
             # Or the same request would be given this plan again.
             service.state.plans.use(number, self._task.id)
@@ -89,8 +89,8 @@ class Execution:
         self._service.state.plans.use(plan.id, self._task.id)
         raise Refusal(what, where=self._name, fix="let somebody who may deploy make the plan, and have that approved")
 
-    async def _perform(self, order: Order) -> Outcome:
-        return await perform(self._backend.foreground, self._name, order, self._printer)
+    async def _perform(self) -> Outcome:
+        return await perform(self._backend.foreground, self._name, self._order, self._printer)
 
     async def _maintain(self) -> Outcome:
         settings = self._service.settings
@@ -106,7 +106,7 @@ class Execution:
         with self._backend.records.journal.entry(
             orders.CHECK_DRIFT, environment=self._name, subject=self._name
         ) as entry:
-            plan = (await plans.make_plan(self._service, self._task.owner, self._name, Work(action=orders.DEPLOY))).plan
+            plan = (await plans.make_plan(self._service, self._task.owner, self._name, Order(orders.DEPLOY))).plan
             for step in plan.steps:
                 self._printer.line(step.component, step.target, "warning", f"{step.title}: {step.trouble or 'differs'}")
             drift = f"{len(plan.steps)} {'step differs' if len(plan.steps) == 1 else 'steps differ'} from the document"
@@ -117,39 +117,39 @@ class Execution:
         return Outcome("failed" if plan.steps else "succeeded", entry.text, plan.simulated)
 
     async def _repair(self) -> Outcome:
-        backend, (cluster, _, machine) = self._backend, self._work.target.partition("/")
+        backend, (cluster, _, machine) = self._backend, self._order.target.partition("/")
         return await MachineRepair(
             backend.records, backend.foreground, self._printer, self._name, cluster, machine
         ).run()
 
     async def _rotate(self) -> Outcome:
-        return await self._backend.maintenance.rotate(self._name, self._work.target, self._work.keys, self._printer)
+        return await self._backend.maintenance.rotate(self._name, self._order.target, self._order.keys, self._printer)
 
     async def _restore(self) -> Outcome:
-        point = await restore_point(self._service, self._backend, self._name, self._work, await self._passphrase())
+        point = await restore_point(self._service, self._backend, self._name, self._order, await self._passphrase())
         return await self._backend.restores.restore(
-            point, self._printer, self._order.accepted, roll_back=self._work.roll_back
+            point, self._printer, self._order.accepted, roll_back=self._order.roll_back
         )
 
     async def _recover(self) -> Outcome:
-        return await self._backend.restores.recover(self._name, self._work.target, self._printer, self._order.accepted)
+        return await self._backend.restores.recover(self._name, self._order.target, self._printer, self._order.accepted)
 
     async def _export(self) -> Outcome:
         await self._backend.transfer.export(self._name, self._output(), self._passphrase)
         return self._written()
 
     async def _backup(self) -> Outcome:
-        target, backup = f"{self._name}/{self._work.target}".rstrip("/"), self._backend.transfer.backup
-        await backup(target, self._output(), self._passphrase, self._printer.report, with_volumes=self._work.volumes)
+        target, backup = f"{self._name}/{self._order.target}".rstrip("/"), self._backend.transfer.backup
+        await backup(target, self._output(), self._passphrase, self._printer.report, with_volumes=self._order.volumes)
         return self._written()
 
     async def _verify_backup(self) -> Outcome:
-        record, name = self._backend.records.record(self._name), self._work.target
+        record, name = self._backend.records.record(self._name), self._order.target
         problem = await asyncio.to_thread(stored_backups.verify_stored, self._service, record, name)
         return Outcome("failed" if problem else "succeeded", problem or f"{name} is verified")
 
     async def _fetch_backup(self) -> Outcome:
-        records, name, passphrase = self._backend.records, self._work.target, await self._passphrase()
+        records, name, passphrase = self._backend.records, self._order.target, await self._passphrase()
         with records.journal.entry(orders.FETCH_BACKUP, environment=self._name, subject=self._name) as entry:
             copy = partial(stored_backups.copy_stored, self._service, records.record(self._name), name)
             await asyncio.to_thread(copy, self._output(), passphrase)
@@ -157,7 +157,7 @@ class Execution:
         return self._written()
 
     async def _import(self) -> Outcome:
-        file, check = self._service.home / self._work.file, self._service.confinement(self._name).admit
+        file, check = self._service.home / self._order.file, self._service.confinement(self._name).admit
         records, report, passphrase = self._backend.records, self._printer.report, await self._passphrase()
         message = await import_moved(records, file, passphrase, report, author=self._order.author, check=check)
         origin = records.record(self._name).id
@@ -188,14 +188,14 @@ class Execution:
 
 
 async def restore_point(
-    service: Service, backend: Backend, environment: str, work: Work, passphrase: str
+    service: Service, backend: Backend, environment: str, order: Order, passphrase: str
 ) -> RestorePoint:
     """Raises `Refusal` unless the file of a restore can be read, and is of this environment."""
-    file: Location = service.home / work.file
-    if work.file.startswith(stored_backups.PREFIX):
-        record, name = backend.records.record(environment), work.file.removeprefix(stored_backups.PREFIX)
+    file: Location = service.home / order.file
+    if order.file.startswith(stored_backups.PREFIX):
+        record, name = backend.records.record(environment), order.file.removeprefix(stored_backups.PREFIX)
         file, passphrase = await service.call(stored_backups.readable_backup, service, record, name)
-    point = await backend.restores.restore_point(file, known_passphrase(passphrase), with_volumes=work.volumes)
+    point = await backend.restores.restore_point(file, known_passphrase(passphrase), with_volumes=order.volumes)
     if point.environment != environment:
         raise Refusal(f"the file is of environment {point.environment}", where=environment)
     return point

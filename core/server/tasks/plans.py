@@ -7,11 +7,11 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
 from core.api.access import COUNT_ACTIONS
+from core.api.home.orders import DEPLOY, Order
 from core.api.home.plans import Plan
 from core.api.home.runs import PlanStep
 from core.api.team.tasks import StoredPlan
 from core.backend import Backend
-from core.backend.runs.orders import DEPLOY, Work
 from core.engine.consent import unique_losses
 from core.engine.step import Loss
 from core.server.access.callers import Caller, matches
@@ -26,20 +26,20 @@ from core.store.surroundings import surroundings
 from core.support.errors import NotFound, Refusal
 
 
-async def probe(backend: Backend, environment: str, work: Work) -> Plan:
-    """The plan of a deployment or an action, from a backend that was made for this work."""
-    if work.action == DEPLOY:
-        return await backend.plans.deployment(environment, work.take_over, work.only)
-    if work.action not in COUNT_ACTIONS:
-        return await backend.plans.action(environment, work.target, work.action)
-    return await backend.plans.count(environment, work.target, work.action, work.count)
+async def probe(backend: Backend, environment: str, order: Order) -> Plan:
+    """Plan a deployment or an action. The backend must come from `Service.backend` with the same order."""
+    if order.action == DEPLOY:
+        return await backend.plans.deployment(environment, order.take_over, order.only)
+    if order.action not in COUNT_ACTIONS:
+        return await backend.plans.action(environment, order.target, order.action)
+    return await backend.plans.count(environment, order.target, order.action, order.count)
 
 
 async def make_plan(
     service: Service,
     author: str,
     environment: str,
-    work: Work,
+    order: Order,
     *,
     source: str = "",
     warnings: Sequence[str] = (),
@@ -47,34 +47,34 @@ async def make_plan(
 ) -> PlanRecord:
     """Probe and store a plan. What it is based on is read first, so that a change meanwhile makes it stale."""
     record = await service.call(service.store.environments.require, environment)
-    basis = await service.call(basis_of, service, record, work, source)
-    plan = await probe(service.backend(author, work), environment, work)
+    basis = await service.call(basis_of, service, record, order, source)
+    plan = await probe(service.backend(author, order), environment, order)
     losses = unique_losses(loss for step in plan.steps for loss in step.losses)
     stored = replace(
-        new_plan(author, record, work, plan), losses=tuple(losses), warnings=tuple(warnings), person=person
+        new_plan(author, record, order, plan), losses=tuple(losses), warnings=tuple(warnings), person=person
     )
     return await service.call(store_plan, service, record, stored, basis)
 
 
-def basis_of(service: Service, record: EnvironmentRecord, work: Work, source: str = "") -> Basis:
-    secrets = service.state.secrets.revision(record.id, names_in(work.document or record.document, record.name))
-    return Basis(work, source or source_of(work.document), secrets)
+def basis_of(service: Service, record: EnvironmentRecord, order: Order, source: str = "") -> Basis:
+    secrets = service.state.secrets.revision(record.id, names_in(order.document or record.document, record.name))
+    return Basis(order.without_terms(), source or source_of(order.document), secrets)
 
 
-def new_plan(author: str, record: EnvironmentRecord, work: Work, plan: Plan) -> StoredPlan:
-    version = record.version if work.document is None else work.base
+def new_plan(author: str, record: EnvironmentRecord, order: Order, plan: Plan) -> StoredPlan:
+    version = record.version if order.document is None else order.base
     stored = StoredPlan(
-        0, record.name, work.action, work.target, author, time.time(), version, plan.steps, (), plan.simulated
+        0, record.name, order.action, order.target, author, time.time(), version, plan.steps, (), plan.simulated
     )
     return replace(stored, blind=surroundings().is_blind)
 
 
 def store_plan(service: Service, record: EnvironmentRecord, plan: StoredPlan, basis: Basis) -> PlanRecord:
     """Old plans go, and with them the files that only their documents had."""
-    if record.protected and ends_protection(basis.work, record.name):
+    if record.protected and ends_protection(basis.order, record.name):
         plan = replace(plan, warnings=(*plan.warnings, f"it ends the protection of {record.name}"))
     for document in service.state.plans.prune(record.id):
-        if document != basis.work.document:
+        if document != basis.order.document:
             service.store.attachments.release(record.name, document)
     return service.state.plans.add(record.id, plan, basis)
 
@@ -108,7 +108,7 @@ def is_approved_for(service: Service, deployer: Caller, plan: StoredPlan) -> boo
 
 def described(service: Service, record: EnvironmentRecord, stored: PlanRecord) -> StoredPlan:
     """The plan with what holds for it now."""
-    is_risky = bool(stored.plan.losses) or ends_protection(stored.basis.work, record.name)
+    is_risky = bool(stored.plan.losses) or ends_protection(stored.basis.order, record.name)
     needs_approval = is_risky and asks_approval(service, record)
     plan = replace(stored.plan, needs_approval=needs_approval, stale=staleness(service, record, stored))
     has_lapsed = plan.approved_by and not plan.stale and not _may_approve(service, plan.approved_by, record.name)
@@ -126,7 +126,7 @@ def staleness(service: Service, record: EnvironmentRecord, stored: PlanRecord) -
         return f"task {stored.task} has used it"
     if stored.plan.version != record.version:
         return f"it is based on version {stored.plan.version}, and the environment is at version {record.version}"
-    if basis_of(service, record, stored.basis.work).secrets != stored.basis.secrets:
+    if basis_of(service, record, stored.basis.order).secrets != stored.basis.secrets:
         return "one of its secrets was replaced"
     return ""
 
@@ -169,6 +169,6 @@ def asks_approval(service: Service, record: EnvironmentRecord) -> bool:
     return record.protected and matches(service.settings.approval, record.name)
 
 
-def ends_protection(work: Work, environment: str) -> bool:
+def ends_protection(order: Order, environment: str) -> bool:
     """This needs approval too, or the next deployment could lose anything without it."""
-    return work.document is not None and parse_stored(work.document, environment).protected is False
+    return order.document is not None and parse_stored(order.document, environment).protected is False

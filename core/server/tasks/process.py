@@ -52,7 +52,7 @@ class TaskProcess:
         return replace(record, task=task, process=this_process(), runs_before=runs_before, attempts=record.attempts + 1)
 
     async def _attempt(self, runner: Runner, record: TaskRecord) -> None:
-        backend = self._service.backend(record.task.owner, record.order.work)
+        backend = self._service.backend(record.task.owner, record.order)
         ending = await runner.run(self._execute(backend, record), backend.foreground.cancel)
         # "refused" promises that nothing was changed.
         state = "failed" if ending.state == "refused" and (self._run or record.task.run) else ending.state
@@ -72,7 +72,7 @@ class TaskProcess:
             if (token := self._service.state.tokens.get(record.token)) is None:
                 raise LoginRequired("its token was revoked while the task waited")
             caller = Caller(token.id, identity_of(token, self._service.settings))
-            require_permission(caller, record.task.environment, record.order.work)
+            require_permission(caller, record.task.environment, record.order)
             if environment is not None and record.order.plan is not None:
                 stored = plans.find_plan(self._service, environment, record.order.plan)
                 approvals.require_approval(self._service, caller, plans.described(self._service, environment, stored))

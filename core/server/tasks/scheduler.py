@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import subprocess
 
-from core.backend.runs.orders import REPAIR
+from core.api.home.orders import REPAIR
 from core.backend.runs.runner import start_process
 from core.engine.lock import live_holder
 from core.server import limits

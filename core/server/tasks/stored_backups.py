@@ -19,7 +19,7 @@ from core.support.errors import NotFound, Refusal, Trouble
 from core.support.spelling import name_advice
 
 PREFIX = "backup:"
-"""Begins the `file` of a work that names one of them."""
+"""Marks an order's `file` as the name of a stored backup."""
 
 
 def stored_backups(service: Service, record: EnvironmentRecord) -> list[ListedBackup]:

@@ -189,19 +189,19 @@ CONSOLE = (
 _TWICE = ("x", "down", "x", "enter")
 
 LIFECYCLE = (
-    Case("backup", LAB, AskScreen, ("job", "backup", "lab"), _TWICE, _BUSY),
-    Case("maintain", LAB, AskScreen, ("job", "maintain", "lab"), ("enter",), _BUSY),
-    Case("export", LAB, AskScreen, ("job", "export", "lab"), _TWICE, _BUSY),
-    Case("move", LAB, ConfirmScreen, ("job", "move", "lab", "home"), YES, _BUSY, on_server),
+    Case("backup", LAB, AskScreen, ("order", "backup", "lab"), _TWICE, _BUSY),
+    Case("maintain", LAB, AskScreen, ("order", "maintain", "lab"), ("enter",), _BUSY),
+    Case("export", LAB, AskScreen, ("order", "export", "lab"), _TWICE, _BUSY),
+    Case("move", LAB, ConfirmScreen, ("order", "move-home", "lab"), YES, _BUSY, on_server),
     Case("send", LAB, AskScreen, ("send", "lab", "env:A"), (*"env:A", "enter"),
          Refused("is not on a server", LAB), on_server),
     Case("kubeconfig", CLUSTER, AskScreen, ("kubeconfig", "lab", "alpha"), ("enter",),
          Refused("has not been deployed yet", CLUSTER, never_deployed)),
-    Case("rotate-authorities", CLUSTER, ConfirmScreen, ("job", "rotate", "lab", "alpha", "authorities"), YES,
+    Case("rotate-authorities", CLUSTER, ConfirmScreen, ("order", "rotate", "lab", "alpha", "authorities"), YES,
          Refused(_READ_ONLY, CLUSTER, read_only)),
-    Case("rotate-encryption-key", CLUSTER, ConfirmScreen, ("job", "rotate", "lab", "alpha", "encryption-key"), YES,
+    Case("rotate-encryption-key", CLUSTER, ConfirmScreen, ("order", "rotate", "lab", "alpha", "encryption-key"), YES,
          Refused(_READ_ONLY, CLUSTER, read_only)),
-    Case("recover", CLUSTER, AskScreen, ("job", "recover", "lab", "alpha"), NAMED,
+    Case("recover", CLUSTER, AskScreen, ("order", "recover", "lab", "alpha"), NAMED,
          Refused(_READ_ONLY, CLUSTER, read_only)),
 )  # fmt: skip
 

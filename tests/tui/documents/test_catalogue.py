@@ -91,12 +91,12 @@ async def test_an_application_is_configured_and_added_to_the_draft(console: Open
         )
         assert "1 error" in view_text(driven, "order-heading")
         await driven.press("enter", "S")
-        assert not fake.orders
+        assert not fake.additions
         await driven.press("enter", "backspace", "2", "enter")
         go_to(screen, "user")
         await driven.press("enter", *"ada", "enter", "S")
         await wait_for_main_screen(driven)
-        (order,) = fake.orders
+        (order,) = fake.additions
         assert (order.name, order.cluster, order.host, order.replicas) == ("grafana", "alpha", None, 2)
         assert order.parameters == {"user": "ada"}
         assert driven.notice == (

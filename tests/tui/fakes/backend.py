@@ -15,7 +15,7 @@ from core.catalogue import entries
 from core.model.catalogue.composition import AdditionRequest
 from core.model.catalogue.entry import Entry
 from core.support.errors import NotFound, Refusal, Trouble
-from tests.tui.fakes.backups import FakeBackups, FakeFiles, FakeJobs, FakeKubeconfigs, FakeTrash
+from tests.tui.fakes.backups import FakeBackups, FakeFiles, FakeKubeconfigs, FakeOrders, FakeTrash
 from tests.tui.fakes.changes import FakeChanges
 from tests.tui.fakes.comparison import FakeComparison, FakeSearch
 from tests.tui.fakes.contexts import FakeContexts
@@ -58,7 +58,7 @@ class FakeBackend:
     catalogue_trouble_list: builtins.list[str] = field(default_factory=builtins.list)
     records: builtins.list[LogRecord] = field(default_factory=builtins.list)
     coming: asyncio.Queue[Sequence[LogRecord]] = field(default_factory=asyncio.Queue)
-    orders: builtins.list[AdditionRequest] = field(default_factory=builtins.list)
+    additions: builtins.list[AdditionRequest] = field(default_factory=builtins.list)
     failures: dict[str, Trouble] = field(default_factory=dict)
     calls: builtins.list[Call] = field(default_factory=builtins.list)
     changed: dict[str, asyncio.Queue[EnvironmentStatus | Trouble]] = field(default_factory=dict)
@@ -73,7 +73,7 @@ class FakeBackend:
         self.versions = FakeVersions()
         self.backups = FakeBackups(self.require)
         self.transfer = self.restores = FakeFiles(self._call, self.backups)
-        self.jobs = FakeJobs(self._call, self.require)
+        self.orders = FakeOrders(self._call, self.require)
         self.trash = FakeTrash()
         self.kubeconfigs = FakeKubeconfigs(self._call)
         self.team = FakeTeam(self._call)
@@ -161,7 +161,7 @@ class FakeBackend:
     async def add(self, environment: str, request: AdditionRequest) -> str:
         self._call("add", environment)
         self.require(environment)
-        self.orders.append(request)
+        self.additions.append(request)
         return f"{environment}: {request.name} is in the draft"
 
     async def follow(self, environment: str) -> AsyncIterator[EnvironmentStatus]:

@@ -1,4 +1,4 @@
-"""Backups, jobs and the trash with data instead of files behind them."""
+"""Backups, orders and the trash with data instead of files behind them."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from pathlib import Path
 
 from core.api.home.backups import BackupFile, LastBackup, RestorePoint, Snapshot
 from core.api.home.foreground import Outcome
-from core.api.home.jobs import Job
 from core.api.home.losses import Consent, Loss, NotAccepted, loss_lines
+from core.api.home.orders import Order
 from core.api.home.printer import Printer
 from core.api.home.prompts import Passphrase
 from core.api.home.reports import Report
@@ -64,12 +64,12 @@ class FakeFiles:
     losses: tuple[Loss, ...] = ()
 
     async def export(self, environment: str, file: Location, passphrase: Passphrase) -> str:
-        raise Refusal("the console does this as a job")
+        raise Refusal("the console does this as an order")
 
     async def backup(
         self, target: str, file: Location, passphrase: Passphrase, report: Report, *, with_volumes: bool = False
     ) -> str:
-        raise Refusal("the console does this as a job")
+        raise Refusal("the console does this as an order")
 
     async def import_(self, file: Location, passphrase: Passphrase, report: Report) -> str:
         await self.restore_point(file, passphrase)
@@ -99,7 +99,7 @@ class FakeFiles:
     async def restore(
         self, point: RestorePoint, printer: Printer, accepted: Collection[str] = (), *, roll_back: bool = False
     ) -> Outcome:
-        raise Refusal("the console does this as a job")
+        raise Refusal("the console does this as an order")
 
     async def describe_recovery(self, environment: str, cluster: str, accepted: Collection[str] = ()) -> Sequence[str]:
         self.known.require(environment)
@@ -109,7 +109,7 @@ class FakeFiles:
         self, environment: str, cluster: str, printer: Printer, accepted: Collection[str] = ()
     ) -> Outcome:
         self.known.require(environment)
-        raise Refusal("the console does this as a job")
+        raise Refusal("the console does this as an order")
 
     def _accepted(self, names: Collection[str]) -> list[str]:
         if Consent(frozenset(names), needed=True).missing(self.losses):
@@ -120,25 +120,25 @@ class FakeFiles:
 
 
 @dataclass
-class FakeJobs:
-    """Implements `JobsApi`; a job prints a line, and lasts until it gets one of `endings`."""
+class FakeOrders:
+    """Implements `OrdersApi`; an order prints a line, and lasts until it gets one of `endings`."""
 
     record: Record
     require: Callable[[str], object]
-    started: list[Job] = field(default_factory=list)
+    started: list[tuple[str, Order]] = field(default_factory=list)
     endings: asyncio.Queue[Outcome | Trouble] = field(default_factory=asyncio.Queue)
 
-    async def run(self, job: Job, printer: Printer) -> Outcome:
-        self.require(job.environment)
-        self.record("job", *filter(None, (job.action, job.environment, job.target, job.keys)))
-        self.started.append(job)
-        printer.line("alpha", "", "info", f"{job.action} has begun")
+    async def run(self, environment: str, order: Order, printer: Printer) -> Outcome:
+        self.require(environment)
+        self.record("order", *filter(None, (order.action, environment, order.target, order.keys)))
+        self.started.append((environment, order))
+        printer.line("alpha", "", "info", f"{order.action} has begun")
         if isinstance(ending := await self.endings.get(), Trouble):
             raise ending
         return ending
 
-    async def cancel(self, job: Job) -> None:
-        if job not in self.started:
+    async def cancel(self, environment: str, order: Order) -> None:
+        if (environment, order) not in self.started:
             raise Refusal("this is not in progress")
         self.endings.put_nowait(Outcome("cancelled", "cancelled"))
 

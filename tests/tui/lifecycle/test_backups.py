@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from core.api.home.backups import BackupFile, BackupLabel, Snapshot
-from core.api.home.jobs import Job
 from core.api.home.losses import Loss
+from core.api.home.orders import Order
 from core.api.home.trash import TrashListing
 from core.support.errors import Refusal, Trouble
 from tests.tui.actions.places import read_only
@@ -65,15 +65,16 @@ async def test_a_passphrase_is_masked_typed_twice_and_kept_as_typed(
         await driven.press("enter")
         await answer(driven, "were not the same", *PASSPHRASE, "down", *PASSPHRASE)
         await see(driven, "Backup of lab", "running", "backup has begun")
-        (job,) = fake.jobs.started
-        assert (job.passphrase, job.volumes, job.target, Path(job.file).parent) == (PASSPHRASE, True, "", home)
-        assert "sesame" not in repr(job)
+        ((environment, order),) = fake.orders.started
+        assert (environment, order.target, Path(order.file).parent) == ("lab", "", home)
+        assert (order.passphrase.decode(), order.volumes) == (PASSPHRASE, True)
+        assert "sesame" not in repr(order)
         await driven.press("escape")
-        fake.jobs.endings.put_nowait(Trouble("the disk is full"))
+        fake.orders.endings.put_nowait(Trouble("the disk is full"))
         await driven.until(lambda: driven.notice == "Backup of lab: the disk is full")
 
 
-async def test_a_job_is_cancelled_from_its_report(console: Open) -> None:
+async def test_an_order_is_cancelled_from_its_report(console: Open) -> None:
     async with console(SMALL, first=LAB) as driven:
         driven.main.actions.act("maintain")
         await answer(driven, "Maintain lab")
@@ -91,18 +92,18 @@ async def test_a_protected_restore_needs_its_losses_and_the_name(console: Open, 
         await answer(driven, "Restore lab.backup", *PASSPHRASE, "down", "space", "down", "space")
         await answer(driven, "Lost for good in lab", *"alpha")
         await answer(driven, "12 objects of alpha", *"la")
-        assert not fake.jobs.started
+        assert not fake.orders.started
         await driven.press("b", "enter")
         await wait_for_main_screen(driven)
         assert driven.main.pane.tab == "deployment"
     file = str(home / "lab.backup")
-    assert fake.jobs.started == [
-        Job("restore", "lab", file=file, passphrase=PASSPHRASE, roll_back=True, accepted=("alpha",))
+    assert fake.orders.started == [
+        ("lab", Order("restore", file=file, passphrase=PASSPHRASE.encode(), roll_back=True, accepted=("alpha",)))
     ]
 
 
 async def test_a_restore_that_cannot_begin_says_why_in_the_table(console: Open, fake: FakeBackend) -> None:
-    fake.failures["job"] = Refusal("kube-1 does not answer")
+    fake.failures["order"] = Refusal("kube-1 does not answer")
     async with console(SMALL, first=LAB) as driven:
         await run_command(driven, "backups")
         await see(driven, "48.0 MB")

@@ -8,8 +8,8 @@ from dataclasses import replace
 import pytest
 
 from core.api.access import Identity, Permission, Role
-from core.api.home.jobs import Job
 from core.api.home.losses import Loss
+from core.api.home.orders import Order
 from core.api.home.runs import PlanStep
 from core.api.team.tasks import StoredPlan, Task
 from core.support.errors import Trouble
@@ -60,7 +60,7 @@ async def test_a_plan_is_read_approved_withdrawn_and_deployed(console: Open, fak
         await driven.press("D", "y")
         await answer(driven, "Lost for good in lab", *"alpha/db")
         await wait_for_main_screen(driven)
-    assert fake.jobs.started == [Job("deploy-plan", "lab", plan=2, accepted=("alpha/db",))]
+    assert fake.orders.started == [("lab", Order("deploy-plan", plan=2, accepted=("alpha/db",)))]
 
 
 async def test_tasks_are_cancelled_and_followed_and_stay_while_the_server_is_away(
@@ -108,7 +108,7 @@ async def test_an_operator_runs_the_plan_of_a_scaling(console: Open, fake: FakeB
         await see(driven, "scale-pod-up web")
         await driven.press("D", "y")
         await wait_for_main_screen(driven)
-    assert fake.jobs.started == [Job("deploy-plan", "lab", plan=3)]
+    assert fake.orders.started == [("lab", Order("deploy-plan", plan=3))]
 
 
 async def test_a_viewer_is_told_the_missing_role_before_any_question(console: Open, fake: FakeBackend) -> None:

@@ -1,4 +1,4 @@
 """The actions that back up, restore, maintain and move environments.
 
-Each asks what its command takes as arguments, and most start a job.
+Each action asks for the arguments of its command, and most then start an order.
 """

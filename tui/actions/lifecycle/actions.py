@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping
 
-from core.api.home.jobs import Job
+from core.api.home import orders
 from core.api.home.maintenance import Retention
+from core.api.home.orders import Order
 from core.support.errors import Refusal
 from tui.actions.lifecycle.files import back_up, export, save_kubeconfig
-from tui.actions.lifecycle.jobs import report_job, run_job
+from tui.actions.lifecycle.orders import report_order, run_order
 from tui.actions.lifecycle.restores import recover
 from tui.actions.main_view import MainView
 from tui.dialogs.form import Field
@@ -42,8 +43,8 @@ async def _maintain(screen: MainView, offer: Offer) -> None:
         Field("days", "Days to keep them", "number", str(usual.days), help="older ones are deleted", check=_positive),
     ]
     if values := await ask(screen, Question(f"Maintain {name}", [(text, "text")], "Maintain"), fields):
-        retention = Retention(int(str(values["count"])), int(str(values["days"])))
-        await report_job(screen, f"Maintenance of {name}", Job("maintain", name, retention=retention))
+        retention = int(str(values["count"])), int(str(values["days"]))
+        await report_order(screen, f"Maintenance of {name}", name, Order(orders.MAINTAIN, retention=retention))
 
 
 def _positive(text: str) -> str:
@@ -55,19 +56,19 @@ async def _rotate(screen: MainView, offer: Offer) -> None:
     keys, title = offer.action.id.removeprefix("rotate-"), f"{offer.action.title} of {name}/{cluster}"
     text = f"{_ROTATIONS[keys]} {_RESTARTS}"
     if await confirm(screen, f"{title}?", text, "Rotate"):
-        await run_job(screen, title, Job("rotate", name, cluster, keys=keys))
+        await run_order(screen, title, name, Order(orders.ROTATE, cluster, keys=keys))
 
 
 async def _move(screen: MainView, offer: Offer) -> None:
     status = offer.selection.environment
     if screen.shared.permissions.identity is None:
         raise Refusal("this needs a server, and the home is not logged in to one", fix="`gondolier login URL`")
-    target, place = ("home", "this home") if status.server else ("server", "the server")
+    action, place = (orders.MOVE_HOME, "this home") if status.server else (orders.MOVE_TO_SERVER, "the server")
     title = f"Move {status.environment} to {place}"
     if await confirm(
         screen, f"{title}?", f"Its keys, history and snapshots move, and only {place} operates it then.", "Move"
     ):
-        await report_job(screen, title, Job("move", status.environment, target))
+        await report_order(screen, title, status.environment, Order(action))
         screen.action_retry()
 
 

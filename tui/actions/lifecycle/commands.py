@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import partial
 
-from core.api.home.jobs import Job
 from core.api.home.losses import names_to_accept
+from core.api.home.orders import DEPLOY_PLAN, Order
 from core.api.local.files import Location
 from core.api.status import EnvironmentStatus
 from core.api.team.tasks import StoredPlan
 from core.support.errors import Refusal
 from tui.actions.consent import accept_losses
 from tui.actions.lifecycle.files import back_up
-from tui.actions.lifecycle.jobs import run_job
+from tui.actions.lifecycle.orders import run_order
 from tui.actions.lifecycle.restores import restore, restore_any_file
 from tui.actions.main_view import MainView
 from tui.dialogs.choose import Choice, ChooseScreen
@@ -82,8 +82,8 @@ async def _plans(screen: MainView, status: EnvironmentStatus) -> None:
     async def deploy(plan: StoredPlan) -> bool:
         if not await accept_losses(screen, plan.environment, plan.losses):
             return False
-        job = Job("deploy-plan", plan.environment, plan=plan.id, accepted=tuple(names_to_accept(plan.losses)))
-        return await run_job(screen, f"Plan {plan.id} of {plan.environment}", job)
+        order = Order(DEPLOY_PLAN, plan=plan.id, accepted=tuple(names_to_accept(plan.losses)))
+        return await run_order(screen, f"Plan {plan.id} of {plan.environment}", plan.environment, order)
 
     screen.app.push_screen(PlansScreen(screen.shared, status, deploy))
 

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Sequence
-from dataclasses import replace
 from datetime import datetime
 
-from core.api.home.jobs import Job
+from core.api.home.orders import BACKUP, EXPORT, Order
 from core.api.home.prompts import known_passphrase
 from core.api.local.files import expand_location, expand_path, require_new_file, write_private
-from tui.actions.lifecycle.jobs import report_job
+from tui.actions.lifecycle.orders import report_order
 from tui.actions.main_view import MainView
 from tui.dialogs.form import Field
 from tui.dialogs.question import Question
@@ -39,18 +38,18 @@ async def back_up(screen: MainView, offer: Offer) -> None:
         fields.append(Field("part", "Cluster or Docker host", "choice", _ALL, (_ALL, *parts)))
     text = f"Saves its document, its keys and a new snapshot of each cluster. {_KEEP_SAFE}"
     question = Question(f"Back up {status.environment}", [(text, "text")], "Back up")
-    await _write(screen, Job("backup", status.environment), question, fields)
+    await _write(screen, status.environment, BACKUP, question, fields)
 
 
 async def export(screen: MainView, offer: Offer) -> None:
     """Write the environment with its keys to a new file."""
     name = offer.selection.environment.environment
     text = f"Another home can import the file, and then operates the environment. {_KEEP_SAFE}"
-    await _write(screen, Job("export", name), Question(f"Export {name} with its keys", [(text, "text")], "Export"), [])
+    await _write(screen, name, EXPORT, Question(f"Export {name} with its keys", [(text, "text")], "Export"), [])
 
 
-async def _write(screen: MainView, job: Job, question: Question, fields: Sequence[Field]) -> None:
-    suggested = str(next(iter(await backup_directories(screen.shared, job.environment)), "~"))
+async def _write(screen: MainView, environment: str, action: str, question: Question, fields: Sequence[Field]) -> None:
+    suggested = str(next(iter(await backup_directories(screen.shared, environment)), "~"))
     directory = path_field(
         "directory",
         "Directory",
@@ -62,13 +61,12 @@ async def _write(screen: MainView, job: Job, question: Question, fields: Sequenc
     if not (values := await ask_with_new_passphrase(screen, question, [directory, *fields])):
         return
     # The name differs from those of `maintain --to`, so that its deletion of old files spares this one.
-    name = f"{job.environment}-{datetime.fromtimestamp(screen.shared.clock()):%Y-%m-%d-%H%M%S}.{job.action}"
+    name = f"{environment}-{datetime.fromtimestamp(screen.shared.clock()):%Y-%m-%d-%H%M%S}.{action}"
     file, part = expand_location(str(values["directory"])) / name, str(values.get("part", "")).removeprefix(_ALL)
     remember_directory(file.parent)
-    job = replace(
-        job, target=part, file=str(file), passphrase=str(values["passphrase"]), volumes=bool(values.get("volumes"))
-    )
-    await report_job(screen, f"{job.action.capitalize()} of {job.environment}", job)
+    passphrase = str(values["passphrase"]).encode()
+    order = Order(action, part, file=str(file), passphrase=passphrase, volumes=bool(values.get("volumes")))
+    await report_order(screen, f"{action.capitalize()} of {environment}", environment, order)
 
 
 async def import_export(screen: MainView, path: str) -> bool:

@@ -7,12 +7,12 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from core.api.home.jobs import Job
 from core.api.home.losses import NotAccepted
+from core.api.home.orders import RECOVER, RESTORE, Order
 from core.api.home.prompts import known_passphrase
 from core.api.local.files import Location, expand_location
 from core.api.team.interface import SNAPSHOT_PREFIX
-from tui.actions.lifecycle.jobs import accept_refused, run_job
+from tui.actions.lifecycle.orders import accept_refused, run_order
 from tui.actions.main_view import MainView
 from tui.dialogs.form import Field
 from tui.dialogs.question import Question
@@ -56,27 +56,38 @@ async def restore(screen: MainView, file: Location) -> bool:
     show_wait(f"reading {file.name}")
     passphrase, roll_back = known_passphrase(str(values.get("passphrase", ""))), bool(values["roll-back"])
     point = await api.restores.restore_point(file, passphrase, with_volumes=bool(values.get("volumes", True)))
-    job = Job("restore", point.environment, "", str(point.file), point.passphrase, point.with_volumes, roll_back)
+    order = Order(
+        RESTORE,
+        file=str(point.file),
+        passphrase=point.passphrase.encode(),
+        volumes=point.with_volumes,
+        roll_back=roll_back,
+    )
     describe = partial(api.restores.describe_restore, point, roll_back=roll_back)
-    return await _confirm_and_run(screen, f"Restore {point.environment}", job, describe)
+    return await _confirm_and_run(screen, f"Restore {point.environment}", point.environment, order, describe)
 
 
 async def recover(screen: MainView, offer: Offer) -> None:
     """Restart an etcd that has lost its quorum from its remaining members."""
     name, cluster = offer.selection.environment.environment, offer.selection.place
     describe = partial(screen.shared.backend().restores.describe_recovery, name, cluster)
-    await _confirm_and_run(screen, f"Recover {name}/{cluster}", Job("recover", name, cluster), describe)
+    await _confirm_and_run(screen, f"Recover {name}/{cluster}", name, Order(RECOVER, cluster), describe)
 
 
 async def _confirm_and_run(
-    screen: MainView, title: str, job: Job, describe: Callable[[Sequence[str]], Awaitable[Sequence[str]]]
+    screen: MainView,
+    title: str,
+    environment: str,
+    order: Order,
+    describe: Callable[[Sequence[str]], Awaitable[Sequence[str]]],
 ) -> bool:
-    show_wait(f"{job.environment}: checking what would be lost")
+    show_wait(f"{environment}: checking what would be lost")
     try:
-        consequences = await describe(job.accepted)
+        consequences = await describe(order.accepted)
     except NotAccepted as refusal:
-        accepted = await accept_refused(screen, job.environment, refusal)
-        return accepted is not None and await _confirm_and_run(screen, title, replace(job, accepted=accepted), describe)
-    return await confirm_by_name(screen, f"{title}?", consequences, job.environment) and await run_job(
-        screen, title, job
-    )
+        accepted = await accept_refused(screen, environment, refusal)
+        return accepted is not None and await _confirm_and_run(
+            screen, title, environment, replace(order, accepted=accepted), describe
+        )
+    is_confirmed = await confirm_by_name(screen, f"{title}?", consequences, environment)
+    return is_confirmed and await run_order(screen, title, environment, order)
