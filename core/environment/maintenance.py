@@ -22,8 +22,8 @@ from core.support.errors import Trouble
 
 
 @dataclass(frozen=True, slots=True)
-class JobResult:
-    """The result of one job, as a message; one that has not `succeeded` needs attention."""
+class MaintenanceResult:
+    """The result of one part of a maintenance, such as a snapshot. A part that has not `succeeded` needs attention."""
 
     component: str
     text: str
@@ -37,10 +37,10 @@ async def renewal_due(context: ClusterContext) -> bool:
 
 
 @dataclass(slots=True)
-class Jobs:
-    """The jobs of one maintenance, each with a line in the report; `failed` are the messages of those that failed.
+class MaintenanceSession:
+    """One maintenance of an environment, which reports a line for each of its parts.
 
-    `snapshots` are those that were taken so far.
+    `failed` collects the messages of the failed parts, and `snapshots` the files of the snapshots taken so far.
     """
 
     context: EnvironmentContext
@@ -50,7 +50,7 @@ class Jobs:
     snapshots: list[Path] = field(default_factory=list)
 
     async def take_snapshots(self, clusters: Iterable[str], *, retry_later: bool = False) -> list[str]:
-        """Take a snapshot of each cluster; with `retry_later`, return those that gave none instead of failing."""
+        """Take a snapshot of each cluster; with `retry_later`, return the clusters that failed instead of an error."""
         unsaved = []
         for name in clusters:
             outcome = await _attempt(name, self._snapshot(self.context.clusters[name]))
@@ -69,25 +69,27 @@ class Jobs:
                 await self.run(cluster.name, defragment_etcd(cluster))
             else:
                 self.record(
-                    JobResult(cluster.name, "etcd's databases: left alone, as the environment may not be changed")
+                    MaintenanceResult(
+                        cluster.name, "etcd's databases: left alone, as the environment may not be changed"
+                    )
                 )
 
-    async def run(self, component: str, job: Awaitable[str]) -> None:
-        """Run a job, which returns its message or raises."""
-        self.record(await _attempt(component, job))
+    async def run(self, component: str, part: Awaitable[str]) -> None:
+        """Await a part of the maintenance, and report its message or its error."""
+        self.record(await _attempt(component, part))
 
-    def record(self, outcome: JobResult) -> None:
-        """Report the result of a job."""
+    def record(self, outcome: MaintenanceResult) -> None:
+        """Report the result of a part, and remember a failure."""
         self.printer.line(outcome.component, "", "info" if outcome.succeeded else "error", outcome.text)
         self.failed.extend([] if outcome.succeeded else [outcome.text])
 
     def report(self, text: str, level: Level = "info") -> None:
-        """Report what a job is doing."""
+        """Report progress."""
         self.printer.line("", "", level, text)
 
     def fail(self, component: str, text: str) -> None:
-        """Report a job that could not be done."""
-        self.record(JobResult(component, text, succeeded=False))
+        """Report a part that could not be done."""
+        self.record(MaintenanceResult(component, text, succeeded=False))
 
     async def _snapshot(self, cluster: ClusterContext) -> str:
         def warn(text: str, level: Level = "info") -> None:
@@ -102,11 +104,11 @@ class Jobs:
         return f"snapshot of etcd: {snapshot}, {snapshot.stat().st_size / 1e6:.1f} MB{older}"
 
 
-async def _attempt(component: str, job: Awaitable[str]) -> JobResult:
+async def _attempt(component: str, part: Awaitable[str]) -> MaintenanceResult:
     try:
-        return JobResult(component, await job)
+        return MaintenanceResult(component, await part)
     except (Trouble, OSError, TimeoutError) as trouble:
-        return JobResult(component, str(trouble) or "no answer", succeeded=False)
+        return MaintenanceResult(component, str(trouble) or "no answer", succeeded=False)
 
 
 async def _check_certificates(context: ClusterContext) -> str:
@@ -117,7 +119,7 @@ async def _check_certificates(context: ClusterContext) -> str:
     return f"certificates: {condition.message}"
 
 
-def health_result(status: EnvironmentStatus) -> JobResult:
+def health_result(status: EnvironmentStatus) -> MaintenanceResult:
     """The result of checking all conditions."""
     conditions = [
         (component.name, condition) for component in status.components for condition in _own_conditions(component)
@@ -129,11 +131,11 @@ def health_result(status: EnvironmentStatus) -> JobResult:
         f"{condition.type}: {condition.message}" for condition in status.conditions if condition.status != "True"
     ]
     if status.trouble or broken:
-        return JobResult("", "; ".join(filter(None, [status.trouble, *broken])), succeeded=False)
+        return MaintenanceResult("", "; ".join(filter(None, [status.trouble, *broken])), succeeded=False)
     notices = [
         f"{name}: {condition.type}: {condition.message}" for name, condition in conditions if condition.type in NOTICES
     ]
-    return JobResult("", "; ".join([f"conditions: all {len(conditions) - len(notices)} hold", *notices]))
+    return MaintenanceResult("", "; ".join([f"conditions: all {len(conditions) - len(notices)} hold", *notices]))
 
 
 def _own_conditions(component: ComponentStatus) -> Sequence[ConditionStatus]:

@@ -9,7 +9,7 @@ from typing import Any
 
 from core.api.access import IssuedToken
 from core.api.team.errors import LoginRequired
-from core.server.access.callers import matching_jobs, roles_of_person, token_of
+from core.server.access.callers import matching_ci_jobs, roles_of_person, token_of
 from core.server.access.claims import find_claim, ids_of, is_of_person, names_in, without_role
 from core.server.access.people import fit_name, person_behind
 from core.server.host import draw_on_reserve
@@ -20,8 +20,8 @@ from core.support.errors import Refusal
 
 MAX_TOKEN_SECONDS = 366 * 86400
 
-JOB_SECONDS = 4 * 3600
-"""A job cannot renew its login, and may wait for a long deployment."""
+CI_JOB_SECONDS = 4 * 3600
+"""A CI job cannot renew its login, and may wait for a long deployment."""
 
 _log = logging.getLogger(__name__)
 
@@ -33,7 +33,7 @@ def trusted_issuers(settings: ServerSettings) -> dict[str, str | None]:
 
 
 def log_in(tokens: Tokens, settings: ServerSettings, claims: Mapping[str, Any], renewing: str = "") -> IssuedToken:
-    """The login of a person or a job; a person's login keeps the secret that it is `renewing`, and so its streams.
+    """The login of a person or a CI job; a person's login keeps the secret that it is `renewing`, and so its streams.
 
     Raises:
         LoginRequired: the ID token is for somebody else. NotAllowed: its holder has no role.
@@ -41,7 +41,7 @@ def log_in(tokens: Tokens, settings: ServerSettings, claims: Mapping[str, Any], 
     if settings.oidc is not None and is_of_person(settings.oidc, claims):
         record, secret = _log_in_person(tokens, settings, settings.oidc, claims, renewing)
     else:
-        record, secret = _log_in_job(tokens, settings, claims, names_in(claims["aud"]))
+        record, secret = _log_in_ci_job(tokens, settings, claims, names_in(claims["aud"]))
     return IssuedToken(token_of(record, settings), secret)
 
 
@@ -76,17 +76,17 @@ def _renew(tokens: Tokens, secret: str, name: str, rights: Rights, seconds: floa
     raise LoginRequired("the login was revoked", fix="`gondolier login URL`")
 
 
-def _log_in_job(
+def _log_in_ci_job(
     tokens: Tokens, settings: ServerSettings, claims: Mapping[str, Any], audiences: tuple[str, ...]
 ) -> tuple[TokenRecord, str]:
     texts = {name: str(claim).lower() if isinstance(claim, bool) else str(claim) for name, claim in claims.items()}
-    jobs = matching_jobs(settings, claims["iss"], texts, audiences)
+    jobs = matching_ci_jobs(settings, claims["iss"], texts, audiences)
     if not jobs:
         fix = "compare its audience and claims with `server.jobs` in the server's settings"
         raise LoginRequired("this ID token is neither for this server's client nor of one of its jobs", fix=fix)
     used = {name: texts[name] for job in jobs for name in job.claims}
     rights = Rights(issuer=claims["iss"], audiences=audiences, claims=used, person=person_behind(jobs, texts))
-    return tokens.create(f"job:{jobs[0].name}", "job", rights, texts["sub"], JOB_SECONDS)
+    return tokens.create(f"job:{jobs[0].name}", "job", rights, texts["sub"], CI_JOB_SECONDS)
 
 
 def create_token(service: Service, creator: str, name: str, rights: Rights, seconds: float) -> IssuedToken:

@@ -1,4 +1,4 @@
-"""The parts of a running server, and the jobs that it repeats."""
+"""The parts of a running server, and its background loops."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ class Parts:
         self.queue_changed = asyncio.Event()
 
     async def work(self, certificate: Certificate) -> None:
-        """Do the repeated jobs until cancelled; each has a loop of its own, so that none waits for another."""
+        """Run the periodic functions until cancelled, each in its own loop, so that none waits for another."""
         service = self.service
         async with asyncio.TaskGroup() as group:
             group.create_task(_repeat(partial(service.call, Scheduler(service).tick), 0.25, self.queue_changed))
@@ -75,12 +75,12 @@ async def _reload(certificate: Certificate, service: Service) -> None:
     certificate.reload(service.settings)
 
 
-async def _repeat(job: Callable[[], Awaitable[object]], seconds: float, wake: asyncio.Event | None = None) -> None:
+async def _repeat(function: Callable[[], Awaitable[object]], seconds: float, wake: asyncio.Event | None = None) -> None:
     wake, reported = wake or asyncio.Event(), ""
     while True:
         wake.clear()
         try:
-            await job()
+            await function()
             reported = ""
         except Exception as error:
             if str(error) != reported:

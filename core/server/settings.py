@@ -24,7 +24,7 @@ from core.support.periods import parse_period
 T = TypeVar("T")
 
 NAME = r"[A-Za-z0-9][A-Za-z0-9._@-]{0,47}"
-"""Of a token or a job."""
+"""The name of a token or a CI job."""
 
 _DIRECTORY = "an absolute path, or s3://BUCKET/FOLDER"
 FORMATS = ("json", "slack", "mattermost", "discord", "google-chat", "teams")
@@ -174,7 +174,7 @@ class HeldRole(Scope, Holder):
 _Administrator = Annotated[Holder, BeforeValidator(lambda name: {"group": name} if isinstance(name, str) else name)]
 
 
-class Job(Scope):
+class CiJob(Scope):
     """CI jobs whose ID tokens have all these claims."""
 
     name: Name
@@ -256,7 +256,7 @@ class ServerSettings(Declared):
     alert_after: Period = 30
     oidc: Oidc | None = Field(None, description=_table("oidc"))
     roles: tuple[HeldRole, ...] = Field((), description=_tables("roles"))
-    jobs: tuple[Job, ...] = Field((), description=_tables("jobs"))
+    jobs: tuple[CiJob, ...] = Field((), description=_tables("jobs"))
     grants: tuple[Grant, ...] = Field((), description=_tables("grants"))
     backup: Backup | None = Field(None, description=_table("backup"))
     webhook: Webhook | None = Field(None, description=_table("webhook"))

@@ -10,7 +10,7 @@ from pydantic import BaseModel
 
 from core.actions import COMPONENT_ACTIONS
 from core.actions.roles import ACTION_ROLES
-from core.server.settings import Backup, Grant, HeldRole, Job, Oidc, ServerSettings, Webhook
+from core.server.settings import Backup, CiJob, Grant, HeldRole, Oidc, ServerSettings, Webhook
 from core.server.settings_file import read_server_settings
 from tests.manual.pages import PAGES, ROOT, blocks, section, table_rows
 
@@ -25,7 +25,7 @@ PAGE = "docs/reference/server.md"
         ("Settings", Webhook),
         ("People", Oidc),
         ("People", HeldRole),
-        ("Jobs", Job),
+        ("Jobs", CiJob),
         ("Grants", Grant),
     ],
 )

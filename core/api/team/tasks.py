@@ -16,7 +16,7 @@ ACTIVE: tuple[TaskState, ...] = ("queued", "running")
 
 @dataclass(frozen=True, slots=True)
 class Task:
-    """A request in an environment's queue; times are in seconds since the epoch.
+    """A server's record of an order in an environment's queue; times are in seconds since the epoch.
 
     `run` is the number of its run in the history, once that has begun. A task is `refused` if it could not begin when
     its turn came, and then has changed nothing. `failure` is the error, if it ended with one instead of an outcome.
@@ -42,7 +42,7 @@ class StoredPlan:
     """A plan of a deployment, or of an `action` on a `target`, for `version` of the deployed document.
 
     `stale` says why it can no longer be deployed, as far as that is known without asking machines. `person` is who
-    has started the job that is its author. A `blind` plan has rendered charts without secrets and without `lookup`.
+    started the CI job that made it. A `blind` plan has rendered charts without secrets and without `lookup`.
     """
 
     id: int

@@ -14,7 +14,7 @@ from core.cluster.etcd.snapshots import cluster_of
 from core.engine.lock import hold_lock
 from core.environment.backups.freshness import record_schedule
 from core.environment.backups.writing import scheduled_file, write_scheduled_backup
-from core.environment.maintenance import Jobs, health_result, renewal_due
+from core.environment.maintenance import MaintenanceSession, health_result, renewal_due
 from core.environment.rotation import refuse_rotation, renewal, rotation
 from core.environment.status.summary import live_status
 from core.environment.status.undeployed import undeployed
@@ -33,7 +33,7 @@ class Maintenance:
     async def maintain(
         self, environment: str, printer: Printer, keep: Retention, destination: Destination | None = None
     ) -> Outcome:
-        """Do every job, with a report line for each; one that fails does not keep the others from being done.
+        """Do every part of the maintenance, with a report line for each. A failed part does not stop the others.
 
         Raises:
             Refusal: another run is active, or the environment was never deployed.
@@ -44,65 +44,62 @@ class Maintenance:
         ) as entry:
             async with self._records.context(declared, interactive=False) as context:
                 context.keep_as_installed()
-                outcome = await self._do(Jobs(context, printer, keep), destination, entry)
+                outcome = await self._do(MaintenanceSession(context, printer, keep), destination, entry)
             entry.text = outcome.message
             return outcome
 
-    async def _do(self, jobs: Jobs, destination: Destination | None, entry: OpenEntry) -> Outcome:
-        context, store = jobs.context, self._records.store
+    async def _do(self, session: MaintenanceSession, destination: Destination | None, entry: OpenEntry) -> Outcome:
+        context, store = session.context, self._records.store
         async with hold_lock(store, context.name):
             record_schedule(store, context.name, writes_backups=destination is not None)
             await context.observe()
             due = any([await renewal_due(cluster) for cluster in context.clusters.values()])
             # etcd gives no snapshot while its certificates are expired.
-            unsaved = await jobs.take_snapshots(context.clusters, retry_later=due)
-        if due and (renewed := await self._renew(jobs, entry)) and renewed.state == "cancelled":
+            unsaved = await session.take_snapshots(context.clusters, retry_later=due)
+        if due and (renewed := await self._renew(session, entry)) and renewed.state == "cancelled":
             return renewed
         try:
             async with hold_lock(store, context.name):
-                await jobs.take_snapshots(unsaved)
+                await session.take_snapshots(unsaved)
                 if destination is not None:
-                    await jobs.run("", self._back_up(jobs, destination))
-                await jobs.check_clusters(may_change=self._may_change(context.name))
+                    await session.run("", self._back_up(session, destination))
+                await session.check_clusters(may_change=self._may_change(context.name))
         except Refusal as refusal:
-            jobs.fail("", str(refusal))
+            session.fail("", str(refusal))
         status = await live_status(context, self._records.record(context.name))
         for warning in undeployed(context.name, status.components):
-            jobs.report(warning, "warning")
-        jobs.record(health_result(status))
-        entry.errors[:] = jobs.failed
-        if jobs.failed:
-            return Outcome("failed", "\n".join(["needs attention:", *jobs.failed]), context.cloud.simulated)
+            session.report(warning, "warning")
+        session.record(health_result(status))
+        entry.errors[:] = session.failed
+        if session.failed:
+            return Outcome("failed", "\n".join(["needs attention:", *session.failed]), context.cloud.simulated)
         return Outcome("succeeded", f"{context.name} is well", context.cloud.simulated)
 
-    async def _back_up(self, jobs: Jobs, destination: Destination) -> str:
-        """Write the scheduled backup, and return its summary.
-
-        The backup gets its own journal entry, because it counts even if another job fails.
-        """
-        name = jobs.context.name
+    async def _back_up(self, session: MaintenanceSession, destination: Destination) -> str:
+        """Write the backup under its own journal entry, because it counts even if another part fails."""
+        name = session.context.name
         file = await scheduled_file(destination.directory, name)
         command = shlex.join(["gondolier", "backup", name, str(file.absolute()), *["--volumes"] * destination.volumes])
         with self._records.journal.entry("backup", environment=name, subject=name, command=command) as entry:
             entry.text = await write_scheduled_backup(
-                jobs.context, file, jobs.snapshots, destination, jobs.retention, report=jobs.report
+                session.context, file, session.snapshots, destination, session.retention, report=session.report
             )
-            unsaved = jobs.context.clusters.keys() - set(map(cluster_of, jobs.snapshots))
+            unsaved = session.context.clusters.keys() - set(map(cluster_of, session.snapshots))
             entry.errors.extend(f"the backup has no snapshot of {cluster}" for cluster in sorted(unsaved))
         return entry.text
 
-    async def _renew(self, jobs: Jobs, entry: OpenEntry) -> Outcome | None:
+    async def _renew(self, session: MaintenanceSession, entry: OpenEntry) -> Outcome | None:
         """Renew the certificates that are due; None if that could not begin."""
-        context = jobs.context
+        context = session.context
         try:
             self._refuse_change(context.name, [""])
             run = await renewal(context)
-            outcome = await self._foreground.execute(context, run, jobs.printer, entry)
+            outcome = await self._foreground.execute(context, run, session.printer, entry)
         except (Trouble, OSError) as trouble:
-            jobs.fail("", f"certificates were not renewed: {trouble}")
+            session.fail("", f"certificates were not renewed: {trouble}")
             return None
         if not outcome.good:
-            jobs.failed.append(outcome.message)
+            session.failed.append(outcome.message)
         return outcome
 
     def _refuse_change(self, environment: str, places: Iterable[str]) -> None:

@@ -17,9 +17,9 @@ from core.workloads.docker.actions import container_usage, recreate_containers, 
 from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.logs import host_log
 
-Work = Callable[[DockerHostContext, Sequence[Application], Report], Awaitable[None]]
+HostAction = Callable[[DockerHostContext, Sequence[Application], Report], Awaitable[None]]
 
-HOST_ACTIONS: dict[str, Work] = {
+HOST_ACTIONS: dict[str, HostAction] = {
     "restart-containers": restart_containers,
     "recreate-containers": recreate_containers,
 }

@@ -10,7 +10,7 @@ from fnmatch import fnmatchcase
 from core.actions.roles import describe_need, is_allowed, permissions_in
 from core.api.access import ROLES, Identity, Permission, Role, Token
 from core.api.team.errors import LoginRequired, NotAllowed
-from core.server.settings import Job, ServerSettings
+from core.server.settings import CiJob, ServerSettings
 from core.server.state.tokens import Rights, TokenRecord
 
 SERVER = "server:upkeep"
@@ -72,7 +72,7 @@ def identity_of(record: TokenRecord, settings: ServerSettings) -> Identity:
         administrator, permissions = roles_of_person(rights, settings)
     elif record.kind == "job":
         permissions = tuple(
-            job.permission for job in matching_jobs(settings, rights.issuer, rights.claims, rights.audiences)
+            job.permission for job in matching_ci_jobs(settings, rights.issuer, rights.claims, rights.audiences)
         )
     return Identity(record.name, record.kind, administrator, permissions, record.expires, rights.person)
 
@@ -86,8 +86,10 @@ def roles_of_person(rights: Rights, settings: ServerSettings) -> tuple[bool, tup
     return any(holder.includes(*facts) for holder in settings.administrators), permissions
 
 
-def matching_jobs(settings: ServerSettings, issuer: str, claims: dict[str, str], audiences: Iterable[str]) -> list[Job]:
-    """The jobs of the settings whose patterns all match."""
+def matching_ci_jobs(
+    settings: ServerSettings, issuer: str, claims: dict[str, str], audiences: Iterable[str]
+) -> list[CiJob]:
+    """The entries of `server.jobs` that match an ID token's issuer, audience and claims."""
     return [
         job
         for job in settings.jobs

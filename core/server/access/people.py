@@ -1,4 +1,4 @@
-"""The people behind logins, tokens and jobs. Pure."""
+"""The people behind logins, tokens and CI jobs. Pure."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping
 
 from core.api.team.errors import LoginRequired
 from core.server.access.callers import Caller, identity_of
-from core.server.settings import Job, ServerSettings
+from core.server.settings import CiJob, ServerSettings
 from core.server.state.tokens import TokenRecord
 
 PERSON_CLAIMS = ("actor", "user_login")
@@ -43,7 +43,7 @@ def _is_fit(sign: str, has_latin: bool) -> bool:
     return _is_latin(sign) if has_latin else unicodedata.category(sign)[0] in "LMN"
 
 
-def person_behind(jobs: Iterable[Job], claims: Mapping[str, str]) -> str:
+def person_behind(jobs: Iterable[CiJob], claims: Mapping[str, str]) -> str:
     """The person who started a CI job, or "" if its ID token does not say.
 
     Raises `LoginRequired` if the token lacks a `person_claim` that the settings name.

@@ -17,9 +17,9 @@ _NORMAL_ENDS = (0, WSCloseCode.OK)
 
 async def relay(client: WebSocket, cluster: ClientWebSocketResponse, *, send_pings: bool) -> None:
     """Copy until the client leaves, or has everything that the cluster sent before it closed."""
-    jobs = [_to_cluster(client, cluster), _to_client(cluster, client)]
+    directions = [_to_cluster(client, cluster), _to_client(cluster, client)]
     with suppress(WebSocketDisconnect, ClientError):
-        await first_of(*jobs, *([_send_pings(cluster)] if send_pings else []))
+        await first_of(*directions, *([_send_pings(cluster)] if send_pings else []))
 
 
 async def _to_cluster(client: WebSocket, cluster: ClientWebSocketResponse) -> None:

@@ -90,9 +90,9 @@ class Streams:
             return refusal
 
 
-async def first_of(*jobs: Awaitable[object]) -> None:
-    """Wait until one job ends, cancel the others, and raise its error."""
-    tasks = [asyncio.ensure_future(job) for job in jobs]
+async def first_of(*awaitables: Awaitable[object]) -> None:
+    """Wait until one awaitable ends, cancel the others, and raise its error."""
+    tasks = [asyncio.ensure_future(awaitable) for awaitable in awaitables]
     try:
         ended, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
     finally:

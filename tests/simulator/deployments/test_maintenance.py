@@ -71,7 +71,7 @@ async def test_a_read_only_environment_gets_its_snapshot_and_no_change(
     assert store.deployments.latest("lab") == before
 
 
-async def test_a_full_disk_stops_neither_the_snapshot_nor_the_jobs_after_the_renewal(
+async def test_a_full_disk_stops_neither_the_snapshot_nor_the_parts_after_the_renewal(
     lab: AdminLab, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     await make_due(lab, monkeypatch)

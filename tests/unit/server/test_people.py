@@ -6,7 +6,7 @@ import pytest
 
 from core.api.team.errors import LoginRequired
 from core.server.access.people import fit_name, is_same_person, person_behind, present_callers
-from core.server.settings import Job, ServerSettings
+from core.server.settings import CiJob, ServerSettings
 from core.server.state.tokens import Rights, TokenRecord
 
 
@@ -26,7 +26,7 @@ def test_names_are_joined_in_both_directions_and_over_several_entries(first: str
 
 
 def test_a_jobs_person_is_in_the_claim_that_the_settings_name_or_in_a_usual_one() -> None:
-    job = Job(name="a", issuer="https://b", audience="c", claims={"d": "e"}, environments=("f",), role="view")
+    job = CiJob(name="a", issuer="https://b", audience="c", claims={"d": "e"}, environments=("f",), role="view")
     by_mail = job.model_copy(update={"person_claim": "user_email"})
     assert [person_behind([job], claims) for claims in ({"actor": "a"}, {"user_login": "b"}, {})] == ["a", "b", ""]
     assert person_behind([job, by_mail], {"user_login": "b", "user_email": "b@example.org"}) == "b@example.org"
