@@ -80,7 +80,7 @@ def _runner() -> Runner:
 
 
 def _reserve_output() -> int:
-    """The descriptor of standard output; whatever is printed from now on goes to standard error instead."""
+    """Return a copy of the descriptor of standard output, and redirect later prints to standard error."""
     reserved = os.dup(sys.stdout.fileno())
     os.dup2(sys.stderr.fileno(), sys.stdout.fileno())
     return reserved

@@ -1,4 +1,4 @@
-"""What an action on a component would deploy, for its run and for its plan."""
+"""Builds the context that an action on a component is planned and run in."""
 
 from __future__ import annotations
 
@@ -21,7 +21,9 @@ from core.support.errors import Refusal
 async def action_context(
     records: Records, environment: str, place: str, name: str, times: int = 1
 ) -> AsyncIterator[EnvironmentContext]:
-    """The environment in the state that the action would deploy, a scaling so many `times`; nothing is written.
+    """Open the context of the document that the action would deploy, without writing anything.
+
+    A scaling is applied `times` times.
 
     Raises:
         Refusal: the action is not possible there.

@@ -100,7 +100,7 @@ class Runs:
             raise _no_run(environment)
 
     async def _start(self, environment: str, order: Order) -> None:
-        """Start an order in the background; returns when its run is recorded, or raises the error that prevents it."""
+        """Start an order in the background, and wait until its run is recorded. Raises any error before that."""
         previous = self._store.deployments.latest(environment)
         with background_process(self._store, environment, order) as process:
             while self._store.deployments.latest(environment) == previous:

@@ -39,7 +39,7 @@ async def obtain_consent(records: Records, context: EnvironmentContext, offered:
 
 
 async def consent_to(records: Records, environment: str, losses: Sequence[Loss], offered: Consent) -> Consent:
-    """The consent to these losses; a user at a terminal is asked for those that are not accepted yet.
+    """Get consent to the losses, asking a user at a terminal about those that are not yet accepted.
 
     Raises:
         NotAccepted: with every loss that is missing.
@@ -62,7 +62,7 @@ def _not_accepted(environment: str, missing: Sequence[Loss], losses: Sequence[Lo
 
 
 async def planned_losses(context: EnvironmentContext) -> list[Loss]:
-    """What deploying the context's document would lose; only steps that can lose something are probed."""
+    """The losses of deploying the context's document. Only steps that can lose something are probed."""
     if context.store.environments.require(context.name).document is None:
         return []
     try:
@@ -73,12 +73,12 @@ async def planned_losses(context: EnvironmentContext) -> list[Loss]:
 
 
 async def losses_in(graph: Graph) -> list[Loss]:
-    """What running a graph would lose."""
+    """The losses of running a graph."""
     return unique_losses(loss for step in await plan_losses(graph) for loss in step.losses)
 
 
 def refuse_guarded_removals(records: Records, context: EnvironmentContext) -> None:
-    """Raises `Refusal` if a cluster or Docker host left the document that a guardrail keeps from being destroyed."""
+    """Raises `Refusal` if the document drops a cluster or Docker host that a guardrail protects from `destroy`."""
     for component in removed_components(context) if context.acts_on is None else ():
         try:
             for place in ("", component):
@@ -91,7 +91,7 @@ def refuse_guarded_removals(records: Records, context: EnvironmentContext) -> No
 
 
 def _refuse_guarded_emptying(records: Records, environment: str) -> None:
-    """In an existing cluster there is no cluster to remove: a document without components does what `destroy` does."""
+    """Apply the guardrails of `destroy` to a document that removes every component from an existing cluster."""
     names = [component.name for component in records.status(records.record(environment)).components]
     try:
         for place in ("", *names) if names else ():

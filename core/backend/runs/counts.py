@@ -39,7 +39,7 @@ def _counts(document: Environment) -> Iterator[tuple[Counted, int]]:
 
 
 def scaling_to(deployed: Environment, action: str, target: str, count: int) -> tuple[str, int]:
-    """The scaling that one of `COUNT_ACTIONS` amounts to, and how many times.
+    """Translate one of `COUNT_ACTIONS` into a scaling action and the number of times to apply it.
 
     Raises:
         NotFound: the target has no such count. Refusal: the document does not allow it.
@@ -58,7 +58,7 @@ def scaling_to(deployed: Environment, action: str, target: str, count: int) -> t
 
 
 def refuse_role_change(deployed: Environment, action: str, target: str) -> None:
-    """Raises `Refusal` if an action would take work from the control planes, which an alert must not decide."""
+    """Raises `Refusal` if an action would take a role from the control planes, which an alert must not decide."""
     with suppress(ScalingLimit, KeyError):
         # An action that is no scaling changes no role, and one that is not possible is refused by its run.
         for before, after in zip(deployed.clusters(), SCALINGS[action](deployed, target).clusters(), strict=True):

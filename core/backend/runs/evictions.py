@@ -22,7 +22,7 @@ async def refuse_guarded_evictions(
 ) -> None:
     """Raises `Refusal` if the action drains a node with pods that a guardrail keeps from being deleted.
 
-    It drains the nodes that leave or stop being workers, and those that are `staying`.
+    The action drains the nodes that leave or stop being workers, and the nodes in `staying`.
     """
     requested, rails = action(name), read_guardrails()
     nodes = tuple(
@@ -45,7 +45,7 @@ def _former_workers(records: Records, context: EnvironmentContext) -> Iterator[N
 
 
 def _drained(context: EnvironmentContext, staying: set[Node]) -> Iterator[Target]:
-    """These nodes and those that leave or are replaced, unless they are dead: then their pods are gone already."""
+    """The nodes to drain: `staying`, and those that leave or are replaced. Dead nodes have no pods to evict."""
     leaving = [
         (cluster, (*cluster.blueprint.layout.leaving, *filter(staying.__contains__, cluster.blueprint.layout.nodes)))
         for cluster in context.clusters.values()

@@ -111,7 +111,10 @@ class ForegroundRuns:
         times: int = 1,
         prepare: Callable[[EnvironmentContext], Awaitable[None]] | None = None,
     ) -> Outcome:
-        """Run an action on "COMPONENT" or "COMPONENT/PART"; a scaling takes so many steps, once it is prepared."""
+        """Run an action on "COMPONENT" or "COMPONENT/PART".
+
+        A scaling is applied `times` times, and `prepare` may adjust its context before it is planned.
+        """
         records = self._records
         records.check_action(environment, component, name)
         record = records.record(environment)
@@ -162,7 +165,7 @@ class ForegroundRuns:
         return live_action(context, record, holder.name, application, name)
 
     def _withdraw_replacement(self, environment: str, place: str) -> None:
-        """Keep a machine that could not be replaced; if it is gone already, the next run creates another."""
+        """Withdraw the mark of a machine whose replacement failed. If it is already gone, the next run creates one."""
         store, (cluster, _, name) = self._records.store, place.partition("/")
         machine = store.machines.get(environment, name)
         if machine is not None and is_replacement_pending(store, machine):

@@ -13,7 +13,10 @@ from core.support.redact import redact
 
 
 def plan_steps(planned: Iterable[PlannedStep], durations: Mapping[str, float]) -> tuple[PlanStep, ...]:
-    """The steps that would do something, or could not be probed; `durations` are seconds of a phase in former runs."""
+    """The steps that would change something or could not be probed.
+
+    `durations` has the seconds that each phase took in earlier runs.
+    """
     return tuple(
         _step(probed, durations.get(probed.step.phase))
         for probed in _with_certain_refusals(planned)
@@ -22,7 +25,10 @@ def plan_steps(planned: Iterable[PlannedStep], durations: Mapping[str, float]) -
 
 
 def _with_certain_refusals(planned: Iterable[PlannedStep]) -> Iterator[PlannedStep]:
-    """An earlier step may remove the cause of a refusal, unless it only makes a namespace or a pull secret."""
+    """Clear the refusal of each step that follows a change, because that change may remove its cause.
+
+    Creating a namespace or a pull secret does not count as such a change.
+    """
     changing: set[str] = set()
     for probed in planned:
         follows_change = bool(changing & (probed.step.dependencies | probed.step.behind))

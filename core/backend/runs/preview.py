@@ -22,7 +22,7 @@ def preview_of(
     *,
     simulated: bool,
 ) -> Preview:
-    """The preview of a plan; `durations` are seconds of a phase in former runs."""
+    """The preview of a plan. `durations` has the seconds that each phase took in earlier runs."""
     steps = plan_steps(planned, durations)
     quorums = tuple(_quorums(environment, deployed))
     return Preview(

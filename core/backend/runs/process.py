@@ -1,4 +1,4 @@
-"""A process of `core.background`, as the program that has started it sees it."""
+"""Starts a process of `core.background`, and reads its report and its ending."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ _ANSWERS = msgspec.json.Decoder(decodable(PrintedLine | Ending))
 
 
 class BackgroundProcess:
-    """A daemon thread waits for its end, so that this program can end before it."""
+    """A running order. A daemon thread waits for its process, so that this program can exit first."""
 
     def __init__(self, store: Store, environment: str, order: Order, answers: IO[bytes]) -> None:
         self._environment, self._answers, self._position = environment, answers.fileno(), 0
@@ -55,7 +55,7 @@ class BackgroundProcess:
         self._process.terminate()
 
     def new_lines(self) -> list[PrintedLine]:
-        """What it has reported since the last call."""
+        """The lines that the process has reported since the last call."""
         # `pread`, because both processes share the file's offset.
         unread = os.pread(self._answers, os.fstat(self._answers).st_size - self._position, self._position)
         complete = unread[: unread.rfind(b"\n") + 1]
@@ -66,7 +66,7 @@ class BackgroundProcess:
         return answers
 
     def outcome(self) -> Outcome:
-        """How it has ended; raises the error that it has ended with."""
+        """The outcome of the finished process. Raises its error, if it ended with one."""
         self.new_lines()
         if (ending := self._ending) is not None:
             if ending.failure:
@@ -80,8 +80,8 @@ class BackgroundProcess:
 
 @contextmanager
 def background_process(store: Store, environment: str, order: Order) -> Iterator[BackgroundProcess]:
-    """Start an order, which goes on after the block. Raises `Refusal` while a run is active."""
-    # Before the log is emptied, which is that of the active run.
+    """Start an order in a process that outlives the block. Raises `Refusal` while a run is active."""
+    # Check first: starting a process would empty the active run's log.
     require_no_active_run(store, environment)
     # Not a pipe: a full one would stop the run while the console is suspended.
     with TemporaryFile(dir=private_directory(store.home / "logs")) as answers:

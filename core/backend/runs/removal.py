@@ -19,7 +19,7 @@ from core.support.spelling import counted
 
 
 def removal_lines(records: Records, environment: str) -> list[str]:
-    """What a destruction would remove, and what is kept."""
+    """Sentences that say what `destroy` would remove, and what it keeps."""
     if place := _place(records, environment):
         return [f"environment {environment} has pods, volume claims with data, and other objects in {place}"]
     names = [machine.name for machine in records.store.machines.list(environment)]
@@ -32,7 +32,7 @@ def removal_lines(records: Records, environment: str) -> list[str]:
 
 
 def abandon(records: Records, environment: str) -> str:
-    """Forget an environment and leave everything as it runs."""
+    """Forget an environment, and leave its machines and objects running."""
     names = ", ".join(machine.name for machine in records.store.machines.list(environment)) or "none"
     place = _place(records, environment)
     stays = f"its objects in {place} stay as they are" if place else f"its machines stay as they are: {names}"
@@ -46,7 +46,10 @@ def abandon(records: Records, environment: str) -> str:
 
 
 def _place(records: Records, environment: str) -> str:
-    """Where the environment's objects are in a cluster that exists; "" for others, and if its document is invalid."""
+    """Describe the existing cluster that holds the environment's objects.
+
+    Returns "" if the environment has its own machines, or if its document is invalid.
+    """
     record = records.record(environment)
     try:
         declared = records.current_document(record)
@@ -71,7 +74,7 @@ def hand_over(store: Store, environment: str) -> str:
 
 
 def _delete(store: Store, environment: str) -> None:
-    """The record goes last: what is left until then can be forgotten again."""
+    """Delete an environment's files, then its record, so that an interrupted deletion can be repeated."""
     delete_keys(store.home, environment)
     discard_directory(snapshots_of(store, environment))
     assignments_file(store.home, environment).unlink(missing_ok=True)

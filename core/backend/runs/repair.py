@@ -35,7 +35,10 @@ _POLL_SECONDS = 1.0
 
 @dataclass(frozen=True, slots=True)
 class MachineRepair:
-    """It checks again before each of its two parts, because its task may have waited."""
+    """Restarts a machine, and replaces it if that does not help.
+
+    The machine's state is checked again before each of the two, because the task may have waited in the queue.
+    """
 
     records: Records
     foreground: ForegroundRuns
@@ -89,7 +92,7 @@ class MachineRepair:
         return status
 
     async def _restart(self, context: EnvironmentContext) -> bool:
-        """Whether the machine could be restarted: over SSH if it answers, else by its provider."""
+        """Restart the machine over SSH if it answers, else through its provider. Returns False if neither can."""
         async with hold_lock(context.store, context.name):
             if self.machine in context.facts:
                 self._report(f"rebooting {self.machine}, whose node is not ready")

@@ -39,8 +39,11 @@ class Ending:
 def start_process(
     home: Path, log: IO[bytes], module: str, *arguments: str, answers: IO[bytes] | None = None
 ) -> subprocess.Popen[bytes]:
-    """Start a module in a process that outlives this one; with `answers` for its output, its input is a pipe."""
-    # Not asyncio's: since Python 3.12 it kills a child that outlives the event loop
+    """Start a module in a process that outlives this one.
+
+    If `answers` is given, standard output goes to that file, and standard input is a pipe.
+    """
+    # Since Python 3.12, asyncio's subprocess API kills a child that outlives the event loop
     # (asyncio/base_subprocess.py, `BaseSubprocessTransport.__del__`).
     return subprocess.Popen(
         module_command(module, *arguments),
@@ -65,7 +68,10 @@ async def perform(runs: ForegroundRuns, environment: str, order: Order, printer:
 
 
 class Runner:
-    """Brings work to an `Ending`; the signals cancel it, and the traceback of an unexpected error goes to `log`."""
+    """Awaits an order's coroutine, and turns its outcome or error into an `Ending`.
+
+    Each of `signals` cancels it. The traceback of an unexpected error goes to `log`.
+    """
 
     def __init__(self, log: Path, *signals: signal.Signals) -> None:
         self._log = log
@@ -74,7 +80,7 @@ class Runner:
             asyncio.get_running_loop().add_signal_handler(number, self._signals.put_nowait, None)
 
     async def run(self, work: Awaitable[Outcome], cancel_run: Callable[[], Awaitable[bool]]) -> Ending:
-        """`cancel_run` stops the work's run gracefully, and returns False while there is none."""
+        """`cancel_run` stops the current run gracefully. If it returns False, `work` itself is cancelled."""
         task = asyncio.ensure_future(work)
         cancelling = asyncio.create_task(self._cancel_on_signal(task, cancel_run))
         try:

@@ -22,11 +22,11 @@ KEPT_SECONDS = 90 * 86400
 
 @dataclass(frozen=True, slots=True)
 class TaskRecord:
-    """A task with what only the server needs of it.
+    """A task with its order and the fields that only the server needs.
 
-    `token` is its owner's, None for the server's own. `origin` is the id of the environment that it was meant for, and
-    `request` the digest of the request that has an idempotency key. `runs_before` is the number of the environment's
-    last run when it was first started, and `attempts` counts its processes.
+    `token` is the id of the owner's token, or None for the server's own tasks. `origin` is the id of the environment,
+    and `request` the digest of a request with an idempotency key. `runs_before` is the number of the environment's
+    last run when the task's latest process began, and `attempts` counts the task's processes.
     """
 
     task: Task

@@ -1,4 +1,4 @@
-"""Admits an order to its environment's queue; all that can be refused without a machine is refused here."""
+"""Admits an order to its environment's queue, after every check that needs no machine."""
 
 from __future__ import annotations
 
@@ -44,9 +44,10 @@ class CoolingDown(Refusal):
 
 @dataclass(frozen=True, slots=True)
 class Request:
-    """Who asks. A request with the `key` of an earlier one gets that one's task; `digest` tells whether it is the same.
+    """A caller's request to queue an order.
 
-    An alert is refused for `cool_down` seconds after the end of the last one's task.
+    A request that repeats an idempotency `key` gets the earlier task, provided that its `digest` is the same.
+    An alert is refused for `cool_down` seconds after the previous alert's task has ended.
     """
 
     caller: Caller
@@ -111,9 +112,10 @@ def _check_plan(service: Service, record: EnvironmentRecord, order: Order, store
 
 
 async def _with_approval(service: Service, caller: Caller, record: EnvironmentRecord, order: Order) -> Order:
-    """The order, bound to an approved plan if it needs one; without a plan, one is made for a second person to read.
+    """Bind the order to an approved plan if it needs one. If no plan exists, make one for a second person to read.
 
-    An order that accepts no loss needs none, because a protected environment loses only what is accepted by name.
+    An order that accepts no loss needs approval only to end the protection: a protected environment loses only what is
+    accepted by name.
     """
     if not plans.asks_approval(service, record):
         return order

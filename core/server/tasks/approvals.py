@@ -1,4 +1,4 @@
-"""Approvals of plans: by a person who has neither made the plan nor deploys it."""
+"""Approvals of plans. The approver must be a person who neither made the plan nor deploys it."""
 
 from __future__ import annotations
 

@@ -15,7 +15,7 @@ from core.support.errors import Trouble
 
 
 def keep_counts(store: Store, deployed: Environment, document: Environment) -> tuple[Environment, list[str]]:
-    """The document with the deployed value of each count that it has not changed, and a warning for each."""
+    """Keep each scaled count that the document does not change; return the resulting document and the warnings."""
     present, wanted, warnings = counts_of(deployed), counts_of(document), []
     differing = [counted for counted in wanted if present.get(counted, wanted[counted]) != wanted[counted]]
     for counted, declared in _last_declared(store, deployed.name, differing).items():
@@ -50,7 +50,7 @@ def _last_declared(store: Store, environment: str, wanted: Iterable[Counted]) ->
 
 
 def _history(store: Store, environment: str) -> Iterator[tuple[str, Mapping[Counted, int]]]:
-    """The runs with their counts, oldest first; one whose document this version cannot read has none."""
+    """The action and counts of each run, oldest first. A document that this version cannot read has no counts."""
     by_text: dict[str, dict[Counted, int]] = {}
     for run in reversed(store.deployments.list(environment)):
         if run.document not in by_text:

@@ -1,4 +1,4 @@
-"""Checks a document that a client has sent, and stores the secrets that came with it; all of it blocks."""
+"""Checks a document that a client has sent, and stores the secrets that came with it. All functions here block."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ from core.support.errors import Trouble
 
 @dataclass(frozen=True, slots=True)
 class Upload:
-    """A document for an environment, with its files and secrets; `keeps_counts` is for one that comes from a file."""
+    """A document with its files and secrets. `keeps_counts` preserves scaled counts when a file is applied again."""
 
     environment: str
     text: str
@@ -39,7 +39,7 @@ class Upload:
 
 @dataclass(frozen=True, slots=True)
 class Received:
-    """A document without mistakes; `source` is its digest before counts were kept, and `text` is what to save."""
+    """A valid document. `text` is the text to save, and `source` its digest before scaled counts were put back."""
 
     checked: CheckedDocument
     text: str
@@ -48,7 +48,7 @@ class Received:
 
 
 def check_upload(service: Service, upload: Upload, *, with_secrets: bool = True) -> Received:
-    """Raises `DocumentError` with the mistakes, among them what the document may not reach; nothing is stored."""
+    """Validate a document without storing it. Raises `DocumentError`, also for violations of its confinement."""
     parse(upload.text, upload.file, extra_check=partial(_contradictions, service, upload, with_secrets))
     checked = _checked(service, upload)
     received = Received(checked, upload.text, source_of(checked.text))
@@ -105,9 +105,9 @@ def _with_counts(service: Service, upload: Upload, received: Received) -> Receiv
 
 
 def store_sent_secrets(service: Service, caller: Caller, upload: Upload, document: Declaration) -> list[str]:
-    """Store those that the document names, except any in use: a mere draft or plan must not change what runs.
+    """Store the sent secrets that the document names, except those in use: a draft or plan must not affect runs.
 
-    Whoever may only plan replaces nobody else's, either. Returns a warning if another content was left out.
+    A caller who may only plan cannot replace another sender's secrets. Returns a warning if a new value was ignored.
     """
     record = service.store.environments.require(upload.environment)
     in_use, may_deploy = names_in(record.document, record.name), caller.may("deploy", record.name)
@@ -115,11 +115,11 @@ def store_sent_secrets(service: Service, caller: Caller, upload: Upload, documen
     kept = {
         secret.name for secret in stored if secret.name in in_use or not (may_deploy or secret.sender == caller.name)
     }
-    # One in use that is not stored is the server's own, by a grant; a stored one would take its place.
+    # A secret that is in use but not stored comes from a grant, and a stored secret would override it.
     kept |= set() if may_deploy else {*in_use}
     sent = {name: upload.secrets[name] for name in secret_names(document) if name in upload.secrets}
     store_secrets(service, caller, record.name, record.id, {name: sent[name] for name in sent.keys() - kept})
-    # Only for those who may deploy: anybody else could try guesses.
+    # Compare values only for callers who may deploy: others could use the warning to guess a secret.
     same = {name for name in sent if may_deploy and service.state.secrets.read(record.id, name) == sent[name]}
     if ignored := sorted(kept & sent.keys() - same):
         command = f"`gondolier send {record.name} NAME`"
@@ -128,7 +128,7 @@ def store_sent_secrets(service: Service, caller: Caller, upload: Upload, documen
 
 
 def store_secrets(service: Service, caller: Caller, environment: str, origin: str, sent: Mapping[str, bytes]) -> None:
-    """Store secrets for the environment with the id `origin`, and note in the journal which have changed."""
+    """Store secrets for the environment with the id `origin`, and note the changed names in the journal."""
     names = {*sent, *(secret.name for secret in service.state.secrets.names(origin))}
     if len(names) > limits.SECRETS or any(len(content) > limits.SECRET_BYTES for content in sent.values()):
         raise TooLarge(f"an environment has at most {limits.SECRETS} secrets of {limits.SECRET_BYTES // 10**6} MB each")

@@ -36,7 +36,7 @@ def finish(
     simulated: bool = False,
     failure: Failure | None = None,
 ) -> Task:
-    """Store the end of a task unless it has one, and announce it in the same transaction."""
+    """Store a task's result and announce it, in one transaction. A task that has already ended is left as it is."""
 
     def ended(record: TaskRecord) -> TaskRecord:
         if record.task.state not in ACTIVE:
@@ -73,7 +73,7 @@ def run_of(service: Service, record: TaskRecord) -> Deployment | None:
 
 
 def settle(service: Service, number: int) -> None:
-    """Queue a task again whose process has died, so that it goes on; or end it, if that is not safe."""
+    """Handle a task whose process has died: queue it again if it can safely continue, or else end it."""
     record = service.state.tasks.get(number)
     if record is None or record.task.state != "running":
         return
@@ -93,7 +93,10 @@ def settle(service: Service, number: int) -> None:
 
 
 def _continuation(order: Order) -> Order | None:
-    """A run begins by storing its document, so a deployment of that completes it; to scale again would add twice."""
+    """The order that completes an interrupted run, or None if no order safely can.
+
+    A run first stores its document, so deploying that document completes it; scaling again would count twice.
+    """
     if order.action in (orders.DEPLOY, *SCALINGS, *COUNT_ACTIONS):
         return replace(order, action=orders.DEPLOY, target="", document=None, base=0, count=0, plan=None)
     return order if order.action in _REPEATABLE else None

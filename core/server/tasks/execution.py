@@ -37,7 +37,7 @@ PASSPHRASE = "passphrase"
 
 
 class Execution:
-    """One attempt at a task, in its own process; it raises what the backend raises."""
+    """One attempt at a task, in the task's process. Errors of the backend are passed on."""
 
     def __init__(self, service: Service, backend: Backend, record: TaskRecord, printer: ReportWriter) -> None:
         self._service, self._backend, self._printer = service, backend, printer
@@ -72,13 +72,16 @@ class Execution:
             return
         present = await plans.probe(self._backend, self._name, self._order)
         if reason := plans.further_changes(stored.plan, present):
-            # Or the same request would be given this plan again.
+            # Mark the plan as used, or a repeated request would get it again.
             service.state.plans.use(number, self._task.id)
             raise plans.stale(stored.plan, reason)
         self._require_consent(record, stored.plan, plans.unseen_losses(stored.plan, present))
 
     def _require_consent(self, record: EnvironmentRecord, plan: StoredPlan, unseen: Sequence[Loss]) -> None:
-        """Nobody has read of these losses, so only their names accept them, and no approval covers them."""
+        """Refuse the losses that a blind plan could not show, unless the order accepts them by name.
+
+        An approval does not cover them, because the approver never saw them.
+        """
         if not (missing := Consent(frozenset(self._order.accepted), needed=True, planned=plan.losses).missing(unseen)):
             return
         heading = f"plan {plan.id} was made without secrets and without `lookup`, and could not see these losses:"
@@ -102,7 +105,7 @@ class Execution:
         return await self._backend.maintenance.maintain(self._name, self._printer, retention, destination)
 
     async def _check_drift(self) -> Outcome:
-        """A plan of the deployed document, whatever drafts there are."""
+        """Plan the deployed document, ignoring drafts, and fail if any step would change something."""
         with self._backend.records.journal.entry(
             orders.CHECK_DRIFT, environment=self._name, subject=self._name
         ) as entry:
@@ -166,7 +169,7 @@ class Execution:
         return Outcome("succeeded", message)
 
     async def _hand_over(self) -> Outcome:
-        """From the export on, nothing may change here that the new home would not know of."""
+        """Export the environment and make it read-only, so that its new home misses no later change."""
         store = self._service.store
         async with hold_lock(self._backend.store, self._name):
             export_for_move(self._backend.records, self._name, self._output(), await self._passphrase())
@@ -179,7 +182,7 @@ class Execution:
         return self._service.state.secrets.unseal(sealed, PASSPHRASE).decode() if sealed else ""
 
     def _output(self) -> Path:
-        """The file to write; an earlier attempt may have left one."""
+        """The path of the task's output file, after deleting any that an earlier attempt left."""
         (file := task_directory(self._service, self._task.id) / OUTPUT).unlink(missing_ok=True)
         return file
 

@@ -45,7 +45,7 @@ async def make_plan(
     warnings: Sequence[str] = (),
     person: str = "",
 ) -> PlanRecord:
-    """Probe and store a plan. What it is based on is read first, so that a change meanwhile makes it stale."""
+    """Make and store a plan. Its basis is read before the probes, so that a change during them makes it stale."""
     record = await service.call(service.store.environments.require, environment)
     basis = await service.call(basis_of, service, record, order, source)
     plan = await probe(service.backend(author, order), environment, order)
@@ -70,7 +70,7 @@ def new_plan(author: str, record: EnvironmentRecord, order: Order, plan: Plan) -
 
 
 def store_plan(service: Service, record: EnvironmentRecord, plan: StoredPlan, basis: Basis) -> PlanRecord:
-    """Old plans go, and with them the files that only their documents had."""
+    """Store a plan, and delete old plans with the attachments that only their documents used."""
     if record.protected and ends_protection(basis.order, record.name):
         plan = replace(plan, warnings=(*plan.warnings, f"it ends the protection of {record.name}"))
     for document in service.state.plans.prune(record.id):
@@ -87,7 +87,7 @@ def find_plan(service: Service, record: EnvironmentRecord, number: int) -> PlanR
 
 
 def plan_of_source(service: Service, deployer: Caller, record: EnvironmentRecord, source: str) -> PlanRecord:
-    """The newest plan of a document; of those that are still valid, an approved one first."""
+    """The newest plan of a document, preferring valid plans and, among those, approved ones."""
     plans = [stored for stored in service.state.plans.list(record.id) if stored.basis.source == source]
     if not plans:
         raise Refusal("this document has no plan", where=record.name, fix=f"`gondolier plan {record.name} -f FILE`")
@@ -107,7 +107,7 @@ def is_approved_for(service: Service, deployer: Caller, plan: StoredPlan) -> boo
 
 
 def described(service: Service, record: EnvironmentRecord, stored: PlanRecord) -> StoredPlan:
-    """The plan with what holds for it now."""
+    """The plan with its current staleness and approval. An approval lapses when its approver loses the right."""
     is_risky = bool(stored.plan.losses) or ends_protection(stored.basis.order, record.name)
     needs_approval = is_risky and asks_approval(service, record)
     plan = replace(stored.plan, needs_approval=needs_approval, stale=staleness(service, record, stored))
@@ -121,7 +121,7 @@ def _may_approve(service: Service, name: str, environment: str) -> bool:
 
 
 def staleness(service: Service, record: EnvironmentRecord, stored: PlanRecord) -> str:
-    """Why the records say that a plan can no longer be deployed; "" if they do not."""
+    """The reason why a plan can no longer be deployed, without asking machines; "" if there is none."""
     if stored.task is not None:
         return f"task {stored.task} has used it"
     if stored.plan.version != record.version:
@@ -136,7 +136,7 @@ def stale(plan: StoredPlan, reason: str) -> Refusal:
 
 
 def further_changes(plan: StoredPlan, present: Plan) -> str:
-    """The changes that the machines need now and the plan lacks, as a reason; fewer changes do no harm."""
+    """Describe the changes that the machines need now but the stored plan lacks; "" if there are none."""
     unseen = _blind_steps(plan)
     further = sorted(_changes(step for step in present.steps if step.id not in unseen) - _changes(plan.steps))
     others = f" and {len(further) - 3} more" if further[3:] else ""
@@ -144,18 +144,18 @@ def further_changes(plan: StoredPlan, present: Plan) -> str:
 
 
 def unseen_losses(plan: StoredPlan, present: Plan) -> list[Loss]:
-    """What real secrets and `lookup` add to the losses of a blind plan."""
+    """The losses that a blind plan missed, because it rendered charts without secrets and without `lookup`."""
     unseen, planned = _blind_steps(plan), {loss.name for loss in plan.losses}
     return [loss for step in present.steps if step.id in unseen for loss in step.losses if loss.name not in planned]
 
 
 def _blind_steps(plan: StoredPlan) -> set[str]:
-    """Each stands for all that its release does, because the plan could not know which objects that has."""
+    """The ids of a blind plan's release steps. Each covers any change of its release, whose objects were unknown."""
     return {step.id for step in plan.steps if plan.blind and is_rendered(step)}
 
 
 def _changes(steps: Iterable[PlanStep]) -> set[str]:
-    """Waiting changes nothing, and comes and goes with every pod that restarts."""
+    """Describe each change and loss of the steps. Waits are left out, because any pod's restart can add one."""
     changes = set()
     for step in steps:
         changes |= {
@@ -170,5 +170,8 @@ def asks_approval(service: Service, record: EnvironmentRecord) -> bool:
 
 
 def ends_protection(order: Order, environment: str) -> bool:
-    """This needs approval too, or the next deployment could lose anything without it."""
+    """Whether the order's document turns protection off.
+
+    That needs approval too; otherwise the next deployment could lose anything without one.
+    """
     return order.document is not None and parse_stored(order.document, environment).protected is False

@@ -29,7 +29,7 @@ from core.support.processes import this_process
 
 
 class TaskProcess:
-    """Takes a task from the queue, does it and stores its end; SIGTERM cancels it."""
+    """Claims a queued task, runs its order and stores the result. SIGTERM cancels the task."""
 
     def __init__(self, service: Service, number: int) -> None:
         self._service, self._number = service, number
@@ -43,7 +43,7 @@ class TaskProcess:
                 await self._attempt(runner, record)
 
     def _claimed(self, record: TaskRecord) -> TaskRecord:
-        """Only one process gets a task, also if a restarted server has started a second one."""
+        """Claim the task for this process, unless another has done so; a restarted server may have started two."""
         if record.task.state != "queued":
             return record
         latest = self._service.store.deployments.latest(record.task.environment)
@@ -64,7 +64,7 @@ class TaskProcess:
         return await Execution(self._service, backend, record, printer).run()
 
     def _require_right(self, record: TaskRecord) -> None:
-        """While a task waits, its token or approval may end, and the environment give way to another of its name."""
+        """Check again after the wait: the token or approval may have ended, or the environment been replaced."""
         environment = self._service.store.environments.get(record.task.environment)
         if record.origin and (environment is None or environment.id != record.origin):
             raise NotFound(f"environment {record.task.environment} was removed while the task waited")
@@ -78,7 +78,7 @@ class TaskProcess:
                 approvals.require_approval(self._service, caller, plans.described(self._service, environment, stored))
 
     def _note_run(self, record: TaskRecord) -> None:
-        """Store the number of the run before its first line is reported, and use up its plan."""
+        """Store the run's number before its first line is reported, and mark the order's plan as used."""
         if self._run is None and (run := run_of(self._service, record)):
             self._run, state = run.number, self._service.state
             with state.transaction():

@@ -17,14 +17,14 @@ from core.store.home import private_directory
 
 
 class Scheduler:
-    """Knows only the processes that it has started; all else is in the database, where its successor finds it."""
+    """Starts the processes of tasks. The queues are in the database, so a restarted server continues with them."""
 
     def __init__(self, service: Service) -> None:
         self._service = service
         self._children: dict[int, subprocess.Popen[bytes]] = {}
 
     def tick(self) -> None:
-        """Look at the queues once; it blocks."""
+        """Settle the tasks whose process has died, and start those whose turn has come. This call blocks."""
         self._reap()
         for record in self._service.state.tasks.active():
             if record.process is not None and not (record.process.is_local and record.process.is_running):
@@ -36,7 +36,7 @@ class Scheduler:
             if child.poll() is not None:
                 del self._children[number]
                 record = self._service.state.tasks.get(number)
-                # One that a signal has ended is started again; one that cannot start would be so for ever.
+                # A process that a signal killed is started again. One that exited with an error would only fail again.
                 if child.returncode > 0 and record is not None and record.task.state == "queued":
                     log = task_directory(self._service, number) / LOG
                     finish(self._service, number, "failed", f"its process could not start: details in {log}")
@@ -51,7 +51,7 @@ class Scheduler:
                 busy.append(record)
 
     def _may_start(self, record: TaskRecord, busy: list[TaskRecord]) -> bool:
-        """The nightly tasks take turns, so that people and repairs never wait for those of other environments."""
+        """Whether a task can start now. Nightly tasks run one at a time, which leaves processes for the others."""
         task = record.task
         if len(busy) >= limits.PROCESSES or record in busy:
             return False

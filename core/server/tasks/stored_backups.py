@@ -1,4 +1,7 @@
-"""The nightly backups of a server's environments, for their owners, who do not know the server's passphrase."""
+"""Gives the owners of environments access to the nightly backups, without revealing the server's passphrase.
+
+All functions here block.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +26,7 @@ PREFIX = "backup:"
 
 
 def stored_backups(service: Service, record: EnvironmentRecord) -> list[ListedBackup]:
-    """Newest first; not those of a former environment of its name. It blocks, as all here do."""
+    """An environment's backups, newest first, without those of an earlier environment of the same name."""
     if (settings := service.settings.backup) is None:
         return []
     try:
@@ -42,7 +45,7 @@ def find_backup(service: Service, record: EnvironmentRecord, name: str) -> Liste
 
 
 def readable_backup(service: Service, record: EnvironmentRecord, name: str) -> tuple[Location, str]:
-    """The file with its passphrase; one without a label may be another environment's."""
+    """A backup's file and passphrase. A file without a label is refused, because it may be another environment's."""
     backup = find_backup(service, record, name)
     if backup.label is None:
         raise Refusal(backup.problem or "the file has no label", where=name)
@@ -50,7 +53,7 @@ def readable_backup(service: Service, record: EnvironmentRecord, name: str) -> t
 
 
 def verify_stored(service: Service, record: EnvironmentRecord, name: str) -> str:
-    """What is wrong with a backup, "" if nothing is."""
+    """Verify a backup, and return its problem or ""."""
     verified = verify_backup(find_backup(service, record, name), _passphrase(service))
     if verified.label and not verified.problem:
         record_verified(service.store, verified.label)
@@ -58,7 +61,7 @@ def verify_stored(service: Service, record: EnvironmentRecord, name: str) -> str
 
 
 def copy_stored(service: Service, record: EnvironmentRecord, name: str, copy: Path, passphrase: str) -> None:
-    """Write a backup again, with another passphrase."""
+    """Copy a backup, encrypting the copy with another passphrase."""
     file, own = readable_backup(service, record, name)
     export = verify_checksum(file)
     assert export.label is not None
