@@ -10,6 +10,8 @@ from typing import TypeVar, cast
 
 from core.cluster.daemons.etcd import etcdctl
 from core.cluster.spec.blueprint import Blueprint, quirks_of
+from core.cluster.spec.membership import Member
+from core.cluster.spec.update_order import UpdateOrder
 from core.cluster.spec.versions import recorded_versions
 from core.kube.client.api import Cluster, Object
 from core.machines.observed import HostFacts
@@ -49,7 +51,8 @@ class ClusterContext(MachineContext):
     `boot_ids` has an entry for each machine whose facts were gathered. `as_installed` is true in a deployment that
     brings no new versions and drains no node. `former_roles` are, by machine, those whose settings it keeps until it
     has handed them over. The machines in `keeping_settings` get no declared settings in this run. `arriving` are
-    the workers that are not in service yet, and will be.
+    the workers that are not in service yet, and will be; `update_order` has the nodes that are. `members` are etcd's:
+    None if it was never up, empty if it does not answer. `addons` are the names of the enabled add-ons.
     """
 
     blueprint: Blueprint
@@ -59,6 +62,9 @@ class ClusterContext(MachineContext):
     former_roles: dict[str, list[Role]] = field(default_factory=dict)
     keeping_settings: frozenset[str] = frozenset()
     arriving: frozenset[str] = frozenset()
+    update_order: UpdateOrder = field(default_factory=UpdateOrder)
+    members: Sequence[Member] | None = None
+    addons: frozenset[str] = frozenset()
 
     @property
     def name(self) -> str:

@@ -8,6 +8,7 @@ from core.cluster.context import ClusterContext
 from core.cluster.spec.versions import INSTALLED, recorded_versions, version_problem
 from core.engine.step import Change, Report, Step
 from core.model.checks.cluster import service_network
+from core.model.phases import Phase
 from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.providers import ProviderModel
 from core.model.schema.versions import minor_of
@@ -60,23 +61,21 @@ def forbidden_changes(cluster: KubernetesCluster, stored: Mapping[str, object]) 
     return [*messages, problem] if problem else messages
 
 
-def options_step(context: ClusterContext, requires: Sequence[str]) -> Step:
+def options_step(context: ClusterContext) -> Step:
     """Store the cluster's options before they are used."""
     options = {OPTIONS: immutable_options(context.blueprint.cluster)}
-    return _store_step(context, OPTIONS, "store the cluster's options", options, requires)
+    return _store_step(context, Phase.RECORD_OPTIONS, "store the cluster's options", options)
 
 
-def version_step(context: ClusterContext, requires: Sequence[str]) -> Step:
+def version_step(context: ClusterContext) -> Step:
     """Store the control plane's version once its API answers, and those of all components."""
     blueprint = context.blueprint
     versions = {VERSION: minor_of(blueprint.cluster.version), INSTALLED: dict(blueprint.versions)}
     recorded = context.as_installed and context.store.values.get(context.environment, context.name, VERSION)
-    return _store_step(context, VERSION, "store the cluster's version", {} if recorded else versions, requires)
+    return _store_step(context, Phase.RECORD_VERSION, "store the cluster's version", {} if recorded else versions)
 
 
-def _store_step(
-    context: ClusterContext, phase: str, title: str, desired: Mapping[str, object], requires: Sequence[str]
-) -> Step:
+def _store_step(context: ClusterContext, phase: Phase, title: str, desired: Mapping[str, object]) -> Step:
     values = context.store.values
 
     async def probe() -> Sequence[Change]:
@@ -88,4 +87,4 @@ def _store_step(
         for key, value in desired.items():
             values.set(context.environment, context.name, key, value)
 
-    return context.step(phase, title, probe, apply, requires=frozenset(requires))
+    return context.step(phase, title, probe, apply)

@@ -10,17 +10,12 @@ from core.cluster.daemons.system_objects import Manifest, differing_paths
 from core.cluster.waiting import api_problem
 from core.engine.step import Change, Report, Step
 from core.kube.client.api import Cluster
+from core.model.phases import Phase
 from core.support.errors import Unknown
 from core.support.spelling import counted
 
 
-def objects_step(
-    context: ClusterContext,
-    phase: str,
-    title: str,
-    manifests: Callable[[], list[Manifest]],
-    requires: Sequence[str],
-) -> Step:
+def objects_step(context: ClusterContext, phase: Phase, title: str, manifests: Callable[[], list[Manifest]]) -> Step:
     """Apply the cluster's system objects, server-side, with Gondolier as the field manager."""
 
     async def probe() -> Sequence[Change]:
@@ -38,7 +33,7 @@ def objects_step(
             await cluster.apply(manifest)
         report(f"{title}: applied {counted(len(changes), 'object')}")
 
-    return context.step(phase, title, probe, apply, requires=frozenset(requires), deadline=120)
+    return context.step(phase, title, probe, apply, deadline=120)
 
 
 async def object_changes(context: ClusterContext, manifests: list[Manifest]) -> list[Change]:

@@ -64,7 +64,7 @@ class Journal:
     def _add(
         self, step: Step, event: StepEvent, text: str, *, attempt: int, seconds: float | None, changes: str = ""
     ) -> None:
-        names = (self.deployment.id, step.id, step.component, step.target, step.phase)
+        names = (self.deployment.id, step.id, step.component, step.target, step.phase.stored)
         redacted = (redact(text), redact(changes))
         self._entries.append(JournalEntry(*names, attempt, event, self.clock(), seconds, *redacted))
         self._added += 1

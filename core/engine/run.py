@@ -245,10 +245,10 @@ class Run:
                 id=step.id,
                 component=step.component,
                 target=step.target,
-                phase=step.phase,
+                phase=step.phase.stored,
                 title=step.title,
                 requires=tuple(sorted(step.requires)),
-                estimate=seconds.get(step.phase),
+                estimate=seconds.get(step.phase.stored),
             )
             for step in graph.steps
         )

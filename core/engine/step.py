@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import KW_ONLY, dataclass
 from graphlib import CycleError, TopologicalSorter
-from typing import Literal, Protocol
+from typing import TYPE_CHECKING, Literal, Protocol
+
+if TYPE_CHECKING:
+    from core.model.phases import Phase
 
 Action = Literal["create", "update", "delete", "start", "restart", "stop", "run", "wait"]
 Level = Literal["info", "warning", "error"]
@@ -59,8 +62,8 @@ class Step:
     """A node of the graph. It is finished when `probe` finds no changes, never because of a stored state.
 
     `id` is unique in a graph and stable between runs ("alpha/kube-2/etcd"). `target` is the machine or component that
-    it changes, `component` the component that it belongs to, and `phase` its column in the deployment matrix ("create",
-    "etcd", …). `requires` are ids of steps that must succeed first, `after` ids of steps that must only end first.
+    it changes, `component` the component that it belongs to, and `phase` its kind. `requires` are ids of steps that
+    must succeed first, `after` ids of steps that must only end first; `core.environment.order` sets both, and `behind`.
     `deadline` is how many seconds may pass without progress (`core.support.deadlines`), across attempts. `probe`
     changes nothing; for a machine that does not exist yet it returns everything that would be created. `apply` gets
     the changes that the probe has just found.
@@ -75,12 +78,13 @@ class Step:
     id: str
     component: str
     target: str
-    phase: str
+    phase: Phase
     title: str
     probe: Probe
     apply: Apply
-    requires: frozenset[str] = frozenset()
+    _: KW_ONLY
     deadline: float = 300.0
+    requires: frozenset[str] = frozenset()
     after: frozenset[str] = frozenset()
     behind: frozenset[str] = frozenset()
     advice: Advice | None = None
@@ -91,6 +95,11 @@ class Step:
     def dependencies(self) -> frozenset[str]:
         """The ids of all steps that must end before this one starts."""
         return self.requires | self.after
+
+
+def component_step(name: str, phase: Phase, title: str, probe: Probe, apply: Apply, *, deadline: float = 300.0) -> Step:
+    """A step of the component or environment with this name, and of none of its machines."""
+    return Step(f"{name}/{phase.key}", name, name, phase, title, probe, apply, deadline=deadline)
 
 
 @dataclass(frozen=True, slots=True)
@@ -118,6 +127,14 @@ class Graph:
             ordered += (by_id[name] for name in ready)
             sorter.done(*ready)
         return cls(tuple(ordered))
+
+    def up_to(self, ids: Iterable[str]) -> Graph:
+        """The part of the graph with these steps, and all that they wait for."""
+        wanted = set(ids)
+        for step in reversed(self.steps):
+            if step.id in wanted:
+                wanted |= step.dependencies | step.behind
+        return Graph(tuple(step for step in self.steps if step.id in wanted))
 
 
 def _by_id(steps: Iterable[Step]) -> dict[str, Step]:

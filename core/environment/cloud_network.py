@@ -1,29 +1,22 @@
-"""Steps for the provider's network and security groups before machines, and for open ports after pods."""
+"""The steps for a cloud's network, security groups and open ports; other providers get none."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import replace
 
-from core.engine.step import Change, Report, Step
+from core.engine.step import Change, Report, Step, component_step
 from core.environment.context import EnvironmentContext
+from core.model.phases import Phase
 from core.model.schema.scope import Scope
 from core.providers.base import ManagesNetwork, OpenPort
 
 
-def with_network_step(context: EnvironmentContext, steps: Iterable[Step]) -> list[Step]:
-    """The steps, preceded by one that creates the network, if the provider manages networks."""
+def cloud_network_steps(context: EnvironmentContext) -> list[Step]:
+    """Create the network and the security groups."""
     cloud = context.cloud
     if not isinstance(cloud, ManagesNetwork):
-        return list(steps)
-    network = _network_step(context, cloud)
-    needed = frozenset({network.id})
-    return [
-        network, *(replace(step, requires=step.requires | needed) if step.phase == "create" else step for step in steps)
-    ]  # fmt: skip
+        return []
 
-
-def _network_step(context: EnvironmentContext, cloud: ManagesNetwork) -> Step:
     async def probe() -> Sequence[Change]:
         return await cloud.network_changes(context.machine_specs())
 
@@ -32,14 +25,13 @@ def _network_step(context: EnvironmentContext, cloud: ManagesNetwork) -> Step:
         # Addresses of machines may have come and gone with it; all steps share this mapping.
         context.machines.update(await context.cloud.machines())
 
-    name = context.name
-    return Step(f"{name}/ground", name, name, "ground", "create network and security groups", probe, apply)
+    return [component_step(context.name, Phase.CLOUD_NETWORK, "create network and security groups", probe, apply)]
 
 
-def former_roles_steps(context: EnvironmentContext, handovers: frozenset[str]) -> list[Step]:
-    """Close what was open for the extra roles of control planes, once the steps `handovers` have ended these."""
-    cloud, name = context.cloud, context.name
-    if not isinstance(cloud, ManagesNetwork) or not handovers or context.as_installed:
+def former_roles_steps(context: EnvironmentContext, steps: Iterable[Step]) -> list[Step]:
+    """Close the ports that were open for the extra roles of control planes, if any of these steps ends such a role."""
+    cloud, ends_role = context.cloud, any(step.phase in (Phase.FORMER_WORKERS, Phase.FORMER_GATEWAYS) for step in steps)
+    if not isinstance(cloud, ManagesNetwork) or not ends_role or context.as_installed:
         return []
 
     async def probe() -> Sequence[Change]:
@@ -49,14 +41,10 @@ def former_roles_steps(context: EnvironmentContext, handovers: frozenset[str]) -
         await cloud.close_former_roles(context.machine_specs(), report)
 
     title = "take control planes out of their former security groups"
-    return [
-        Step(f"{name}/former-roles", name, name, "former-roles", title, probe, apply, handovers | {f"{name}/ground"})
-    ]
+    return [component_step(context.name, Phase.FORMER_SECURITY_GROUPS, title, probe, apply)]
 
 
-def ports_steps(
-    context: EnvironmentContext, component: str, desired: Callable[[], Sequence[OpenPort]], requires: Iterable[str]
-) -> list[Step]:
+def ports_steps(context: EnvironmentContext, component: str, desired: Callable[[], Sequence[OpenPort]]) -> list[Step]:
     """Open exactly the ports that a component publishes; `desired` is called at each probe."""
     cloud = context.cloud
     if not isinstance(cloud, ManagesNetwork):
@@ -69,9 +57,7 @@ def ports_steps(
         await cloud.open_ports(component, desired(), report)
 
     title = f"open the published ports of {component}"
-    return [
-        Step(f"{component}/open-ports", component, component, "open-ports", title, probe, apply, frozenset(requires))
-    ]
+    return [component_step(component, Phase.OPEN_PORTS, title, probe, apply)]
 
 
 def published_ports(
@@ -87,7 +73,7 @@ def published_ports(
     return [OpenPort(port, protocol, public) for (port, protocol), public in sorted(is_public.items())]
 
 
-def cleanup_steps(context: EnvironmentContext, component: str, requires: Iterable[str]) -> list[Step]:
+def cleanup_steps(context: EnvironmentContext, component: str) -> list[Step]:
     """Remove what the provider still has of a component after its machines."""
     cloud = context.cloud
     if not isinstance(cloud, ManagesNetwork):
@@ -100,4 +86,4 @@ def cleanup_steps(context: EnvironmentContext, component: str, requires: Iterabl
         await cloud.remove_leftovers(component, report)
 
     title = f"remove the security groups of {component}"
-    return [Step(f"{component}/cleared", component, component, "cleared", title, probe, apply, frozenset(requires))]
+    return [component_step(component, Phase.REMOVE_CLOUD_OBJECTS, title, probe, apply)]

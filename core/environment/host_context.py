@@ -34,6 +34,11 @@ class HostContext(MachineContext):
         self.has_docker_ce = DOCKER_CE in facts.container_packages
 
     @property
+    def is_serving(self) -> bool:
+        """Whether the host was deployed before, and answers."""
+        return self.quirks is not None and self.store.machines.get(self.environment, self.node.name) is not None
+
+    @property
     def known_quirks(self) -> Quirks:
         """The quirks of the machine. Raises `Unknown` before its facts are gathered."""
         if self.quirks is None:

@@ -10,18 +10,15 @@ from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from core.cluster.daemons.addons import ADDONS
 from core.cluster.spec.layout import Layout
 from core.cluster.spec.versions import ROLLING_BACK, recorded_versions
 from core.engine.changes import summarise
 from core.engine.plan import describe_error
 from core.engine.step import Change, Report, Step
+from core.model.phases import Phase, Trait
 from core.providers.base import CloudMachine
 from core.store.store import Store
 from core.support.errors import Refusal, Transient, Trouble
-
-_PRUNING = frozenset(addon.name for addon in ADDONS) | {"former-workers", "former-gateways"}
-"""The phases of a cluster that delete objects or roles that are no longer declared."""
 
 _WARNING = "warning about what is left to a deployment"
 
@@ -41,14 +38,14 @@ class AsInstalled:
 
 @dataclass(frozen=True, slots=True)
 class Restriction:
-    """What the steps of a kind may do in a run that is no deployment.
+    """The limits on the steps of a kind in a run that is no deployment.
 
     A step of a `changing` phase only says what it would do, unless the run's own work `is_needed` by it. One of a
     `waiting` phase does not wait for an application that was left so. Those of other phases run.
     """
 
-    changing: Collection[str] = ()
-    waiting: Collection[str] = ()
+    changing: Collection[Phase] = ()
+    waiting: Collection[Phase] = ()
     is_needed: Callable[[Step, Sequence[Change]], bool] = lambda step, changes: False
 
 
@@ -79,7 +76,9 @@ def is_usable(machine: CloudMachine | None) -> bool:
 def restrict_steps(environment: str, steps: Sequence[Step], missing: Collection[str]) -> list[Step]:
     """The steps, changed so that none creates a `missing` machine, prunes anything or loses data."""
     return [
-        _without_removal(environment, step) if step.phase != "create" else _without_creation(environment, step, missing)
+        _without_creation(environment, step, missing)
+        if step.phase is Phase.CREATE
+        else _without_removal(environment, step)
         for step in steps
     ]
 
@@ -94,7 +93,7 @@ def missing_machines(environment: str, names: Collection[str]) -> Refusal:
 
 
 def _without_creation(environment: str, step: Step, missing: Collection[str]) -> Step:
-    """What was on a machine that is gone is lost already, so creating it has no losses."""
+    """The step, changed to refuse a `missing` machine. It has no losses: a machine that is gone has lost its data."""
 
     async def refuse() -> Sequence[Change]:
         raise missing_machines(environment, [step.target])
@@ -104,9 +103,10 @@ def _without_creation(environment: str, step: Step, missing: Collection[str]) ->
 
 def _without_removal(environment: str, step: Step) -> Step:
     """The step, changed to warn instead of removing or losing anything."""
+    prunes = Trait.PRUNES in step.phase.traits
 
     async def removals(changes: Sequence[Change]) -> str:
-        deleted = [change.subject for change in changes if change.action == "delete" and step.phase in _PRUNING]
+        deleted = [change.subject for change in changes if change.action == "delete" and prunes]
         lost = deleted or [loss.name for loss in (await step.losses() if step.losses else ())]
         return f"removes {', '.join(lost)}" if lost else ""
 
@@ -114,7 +114,7 @@ def _without_removal(environment: str, step: Step) -> Step:
         changes = await step.probe()
         return _warning(text) if changes and (text := await removals(changes)) else changes
 
-    return _warning_once(environment, step, probe) if step.losses or step.phase in _PRUNING else step
+    return _warning_once(environment, step, probe) if step.losses or prunes else step
 
 
 def leave_to_deploy(
@@ -131,8 +131,17 @@ def leave_to_deploy(
     return [restricted(step) if step.id in ids else step for step in steps]
 
 
+def only_warning(environment: str, steps: Sequence[Step], ids: Collection[str] | None = None) -> list[Step]:
+    """The steps, of which all, or those with these ids, only say what a deployment would change."""
+    chosen = {step.id for step in steps} if ids is None else ids
+    return leave_to_deploy(environment, Restriction(changing=frozenset(Phase)), steps, chosen)
+
+
 async def _probe_change(restriction: Restriction, left: set[str], step: Step) -> Sequence[Change]:
-    """An application that a deployment would refuse does not stop the run, either."""
+    """The step's changes if the run needs them, else a warning; its id is then added to `left`.
+
+    A refusal becomes a warning, too: an application that a deployment would refuse must not stop this run.
+    """
     try:
         changes = await step.probe()
         if not changes or (step.losses is None and restriction.is_needed(step, changes)):

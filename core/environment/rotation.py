@@ -14,7 +14,8 @@ from core.engine.run import Run, RunRequest, Stage
 from core.engine.step import Graph, Report
 from core.environment.context import EnvironmentContext
 from core.environment.machine_ownership import adopt_encryption_keys
-from core.environment.plan.graph import absent_nodes, deployment_graph, preflight
+from core.environment.plan.graph import absent_nodes, deployment_graph
+from core.environment.plan.preflight import preflight
 from core.environment.restricted_deployment import missing_machines
 from core.environment.status.undeployed import report_undeployed
 from core.environment.steps.clusters import observed_members

@@ -22,12 +22,12 @@ from core.environment.plan.replacements import (
     needs_api_first,
     replacement_graph,
     replacement_groups,
-    steps_up_to,
 )
 from core.environment.plan.stand_ins import find_stand_in, joining_steps, may_need_stand_in
 from core.environment.restricted_deployment import save_choice
 from core.model.document import dump
 from core.model.environment import Environment
+from core.model.phases import Phase
 from core.model.scaling import with_gateway_count, with_replicas, with_worker_count, without_machine
 from core.model.schema.pod import KubernetesPod
 from core.store.drafts import Draft
@@ -174,7 +174,7 @@ async def _start_api(context: EnvironmentContext, group: ReplacementGroup, repor
     report(f"the API of {cluster.name} does not answer: it is started before a machine is replaced", "warning")
     await context.observe()
     await adopt_encryption_keys(context, report)
-    return steps_up_to(await deployment_graph(context), [cluster.id("access")])
+    return (await deployment_graph(context)).up_to([cluster.id(Phase.RBAC)])
 
 
 def scaling(context: EnvironmentContext, record: EnvironmentRecord, action: str) -> Run:
@@ -224,8 +224,8 @@ def live_graph(context: EnvironmentContext, component: str, application: str, ac
         if isinstance(holder, KubernetesPod):
             await _act_on_pod(context, holder, action, report)
 
-    work = on_pod if isinstance(holder, KubernetesPod) else on_host
-    return Graph.of([_once(component, application or component, action, work)])
+    perform = on_pod if isinstance(holder, KubernetesPod) else on_host
+    return Graph.of([_once(component, application or component, action, perform)])
 
 
 def _report_simulated(context: EnvironmentContext, report: Report) -> None:
@@ -243,11 +243,8 @@ async def _act_on_pod(context: EnvironmentContext, pod: KubernetesPod, action: s
         await restart_containers(api, pod, variables_of(context, pod), context.run_on, report)
 
 
-Work = Callable[[Report], Awaitable[None]]
-
-
-def _once(component: str, target: str, action: str, work: Work) -> Step:
-    """A step without a state to probe: it is done when its work returns."""
+def _once(component: str, target: str, action: str, perform: Callable[[Report], Awaitable[None]]) -> Step:
+    """A step without a state to probe: it is done when `perform` returns."""
     finished = False
 
     async def probe() -> Sequence[Change]:
@@ -255,7 +252,9 @@ def _once(component: str, target: str, action: str, work: Work) -> Step:
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         nonlocal finished
-        await work(report)
+        await perform(report)
         finished = True
 
-    return Step(f"{target}/{action}", component, target, action, f"{action} {target}", probe, apply, deadline=600)
+    return Step(
+        f"{target}/{action}", component, target, Phase.named(action), f"{action} {target}", probe, apply, deadline=600
+    )

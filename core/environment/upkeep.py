@@ -24,6 +24,8 @@ from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts.resuming import resuming_step
 from core.environment.host_context import HostContext
 from core.environment.machine_ownership import refuse_foreign_machines
+from core.environment.order.other_runs import UPKEEP_RULES
+from core.environment.order.rule import ordered
 from core.environment.status.undeployed import report_undeployed
 from core.machines.operating_system import BOOT_SECONDS
 from core.support.errors import Refusal
@@ -64,7 +66,7 @@ class Upkeep:
         return [node for node in nodes if self.machine in ("", node.name)]
 
     @property
-    def _ordered(self) -> OrderedReboots | None:
+    def _reboots(self) -> OrderedReboots | None:
         return OrderedReboots(self._owner, self.machine) if self.action == REBOOT else None
 
     async def checked_graph(self) -> Graph:
@@ -72,12 +74,12 @@ class Upkeep:
         owner = self._owner
         self._refuse_absent()
         if isinstance(owner, HostContext):
-            return Graph.of(self._host_steps(owner))
+            return self._host_graph(owner)
         if await self._waits_for_api(owner):
             return Graph.of(self._api_steps())
-        upkeep = await ClusterUpkeep.observe(owner, self.nodes, self._ordered)
+        upkeep = await ClusterUpkeep.observe(owner, self.nodes, self._reboots)
         await upkeep.refuse_unsafe()
-        return Graph.of(upkeep.steps())
+        return self._cluster_graph(upkeep)
 
     def _refuse_absent(self) -> None:
         if not self.resumes and not any(node.name in self.context.facts for node in self.nodes):
@@ -98,17 +100,21 @@ class Upkeep:
 
     def _api_steps(self) -> list[Step]:
         owner = self._owner
-        return [replace(api_step(owner, ()), deadline=BOOT_SECONDS)] if isinstance(owner, ClusterContext) else []
+        return [replace(api_step(owner), deadline=BOOT_SECONDS)] if isinstance(owner, ClusterContext) else []
 
-    def _host_steps(self, host: HostContext) -> list[Step]:
+    def _cluster_graph(self, upkeep: ClusterUpkeep) -> Graph:
+        upkeep.context.update_order = upkeep.order()
+        return ordered(self.context, upkeep.steps(), UPKEEP_RULES)
+
+    def _host_graph(self, host: HostContext) -> Graph:
         async def warn(report: Report) -> None:
             report(f"the applications of {host.component} stop while {host.node.name} reboots", "warning")
 
-        machine = MachineUpkeep(host, host.node, self._ordered)
+        machine = MachineUpkeep(host, host.node, self._reboots)
         preparing = machine.preparing_steps(BOOT_SECONDS if self.resumes else ABSENT_SECONDS)
         noting, resuming = resuming_step(self.context, host)
-        changing = machine.changing_steps(preparing[-1], warn, lambda _: asyncio.sleep(0))
-        return [*preparing, *map(noting, changing), replace(resuming, requires=frozenset({changing[-1].id}))]
+        changing = machine.changing_steps(warn, lambda _: asyncio.sleep(0))
+        return ordered(self.context, [*preparing, *map(noting, changing), resuming], UPKEEP_RULES)
 
     def run(self) -> Run:
         """The run, for the deployed text as it is, so that drafts stay up to date."""
@@ -126,14 +132,14 @@ class Upkeep:
             report(SIMULATED)
         if self.resumes:
             await self.context.observe()
-        if self._ordered and (names := self._ordered.names()):
+        if self._reboots and (names := self._reboots.names()):
             report(f"continuing a reboot that did not finish, which had reached {', '.join(names)}", "warning")
         owner = self._owner
         if isinstance(owner, HostContext):
-            return Graph.of(self._host_steps(owner))
-        return Graph.of((await ClusterUpkeep.observe(owner, self.nodes, self._ordered)).steps())
+            return self._host_graph(owner)
+        return self._cluster_graph(await ClusterUpkeep.observe(owner, self.nodes, self._reboots))
 
     def finish(self) -> None:
-        """After a run that succeeded, the same command is a new order."""
-        if self._ordered:
-            self._ordered.forget()
+        """Forget the reboots of a run that has succeeded, so that the same command reboots the machines again."""
+        if self._reboots:
+            self._reboots.forget()

@@ -14,6 +14,7 @@ from core.machines.observed import Facts
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.connections import Connections
 from core.machines.state import DesiredState
+from core.model.phases import Phase
 from core.support.errors import Unknown
 
 _FACTS_MAX_AGE = 1.0
@@ -27,9 +28,8 @@ def machine_step(
     id: str,
     component: str,
     machine: str,
-    phase: str,
+    phase: Phase,
     title: str,
-    requires: frozenset[str],
     desired: Callable[[], DesiredState],
     machines: Connections,
     artifacts: Artifacts,
@@ -69,4 +69,4 @@ def machine_step(
         if verify is not None:
             await verify(connection, report)
 
-    return Step(id, component, machine, phase, title, probe, apply, requires, deadline)
+    return Step(id, component, machine, phase, title, probe, apply, deadline=deadline)

@@ -12,7 +12,8 @@ from typing import Literal, NamedTuple, get_args
 
 from core.api.home.losses import names_to_accept
 from core.api.home.runs import PlanChange, PlanStep
-from core.progress.stages import kind_of
+from core.model.phases import Phase, Stage
+from core.progress.stages import phase_of
 from core.support.errors import NOT_KNOWN_YET
 from core.support.spelling import counted
 
@@ -26,8 +27,8 @@ _VERBS: dict[str, Verb] = {"create": "Creates", "restart": "Restarts", "delete":
 _MACHINE = "machine"
 _MOST_NAMES, _MOST_MACHINES = 6, 30
 _INCIDENTAL = ("record of ", "inventory of ", "endpoints of ", "mark of ", "warning about ", "image ")
-_RESTARTING_PHASES = ("recreate-pod", "restart-containers", "recreate-containers")
-_MAIN_PHASES = ("upgrade", "workload", "container", "release")
+_RESTARTING_PHASES = (Phase.RECREATE_POD, Phase.RESTART_CONTAINERS, Phase.RECREATE_CONTAINERS)
+_MAIN_PHASES = (Phase.PREPARE_UPGRADE, Phase.WORKLOAD, Phase.CONTAINER, Phase.RELEASE)
 _DRAIN = "+cordon, and move "
 _EMPTIED = "data in emptyDir volumes of "
 _WORKLOADS = ("Deployment ", "StatefulSet ", "DaemonSet ")
@@ -68,8 +69,8 @@ def _effects(steps: Sequence[PlanStep]) -> Iterator[_Effect]:
     whole = {effect.machine for effect in machines if effect.verb != "Restarts"}
     yield from machines
     yield from (_Effect("Creates", f"cluster {name}") for name in clusters)
-    for step in sorted(steps, key=lambda step: step.phase not in _MAIN_PHASES):
-        if kind_of(step.id, step.phase, in_cluster=True).stage == "applications":
+    for step in sorted(steps, key=lambda step: _phase(step) not in _MAIN_PHASES):
+        if (phase := _phase(step)) and phase.stage is Stage.APPLICATIONS:
             yield from (_on_application(step, change) for change in _changes(step))
         elif step.target not in whole and step.component not in clusters:
             yield from filter(None, (_on_infrastructure(step, change) for change in _changes(step)))
@@ -81,6 +82,10 @@ def _effects(steps: Sequence[PlanStep]) -> Iterator[_Effect]:
     yield from (_Effect("Loses", name) for name in names_to_accept([loss for step in steps for loss in step.losses]))
     subjects = (change.subject for step in steps for change in step.changes)
     yield from (_Effect("Loses", subject) for subject in subjects if subject.startswith(_EMPTIED))
+
+
+def _phase(step: PlanStep) -> Phase | None:
+    return phase_of(step.id, step.phase, in_cluster=True)
 
 
 def _on_machines(steps: Sequence[PlanStep]) -> Iterator[_Effect]:
@@ -115,10 +120,10 @@ def _changes(step: PlanStep) -> Iterator[PlanChange]:
 
 
 def _on_application(step: PlanStep, change: PlanChange) -> _Effect:
-    if step.phase in _RESTARTING_PHASES:
+    if _phase(step) in _RESTARTING_PHASES:
         return _Effect("Restarts", f"the containers of {step.target}")
     if change.action == "update" and not _keeps_pods(change):
-        if step.phase in ("workload", "container"):
+        if _phase(step) in (Phase.WORKLOAD, Phase.CONTAINER):
             return _Effect("Restarts", change.subject)
         if change.subject.startswith(_WORKLOADS):
             return _Effect("Restarts", f"{change.subject} (if its pod template changes)")
@@ -134,7 +139,7 @@ def _on_infrastructure(step: PlanStep, change: PlanChange) -> _Effect | None:
     machine = _machine_of(step)
     if change.action == "restart":
         return _Effect("Restarts", change.subject.removeprefix("unit ").removesuffix(".service"), step.target)
-    if step.phase == "turn":
+    if _phase(step) is Phase.NODE_UPDATE:
         return _Effect("Removes", change.subject) if change.action == "delete" else None
     if machine or change.subject.startswith(("file ", "directory ", "program ", "unit ")):
         return _Effect("Changes", "software and settings", step.target)

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 
 from core.engine.step import Step
 from core.machines.state import DesiredState, File
+from core.model.phases import Phase
 from core.providers.machine_context import MachineContext, Node
 
 APT_PROXY = "/etc/apt/apt.conf.d/90gondolier-proxy"
@@ -32,12 +32,9 @@ def apt_proxy(proxy: str, exceptions: Sequence[str]) -> File:
     return File(APT_PROXY, "".join(lines).encode())
 
 
-def behind_proxy(
-    context: MachineContext, node: Node, packages: Step, proxy: str | None, exceptions: Sequence[str]
-) -> list[Step]:
-    """The step that installs a machine's first packages, preceded by one that configures apt's proxy."""
+def proxy_steps(context: MachineContext, node: Node, proxy: str | None, exceptions: Sequence[str]) -> list[Step]:
+    """The step that configures apt's proxy, if there is one."""
     if proxy is None:
-        return [packages]
+        return []
     state = DesiredState(files=(apt_proxy(proxy, exceptions),))
-    step = context.state_step("proxy", f"HTTP proxy on {node.name}", node, lambda: state, requires=packages.requires)
-    return [step, replace(packages, requires=packages.requires | {step.id})]
+    return [context.state_step(Phase.PROXY, f"HTTP proxy on {node.name}", node, lambda: state)]

@@ -12,6 +12,7 @@ from core.machines.ssh.connection import Connection
 from core.machines.ssh.connections import Connections
 from core.machines.state import DesiredState
 from core.machines.steps import Verify, machine_step
+from core.model.phases import Phase
 from core.model.schema.role import HasRoles, Role
 from core.providers.base import Cloud, CloudMachine
 from core.providers.ownership import Ownership
@@ -118,33 +119,24 @@ class MachineContext:
     def record_facts(self, node: Node, facts: HostFacts) -> None:
         """Record the facts gathered from a machine; ignored here, overridden by components that need them."""
 
-    def id(self, phase: str, node: Node | None = None) -> str:
+    def id(self, phase: Phase, node: Node | None = None) -> str:
         """A step's id."""
-        return f"{self.component}/{node.name}/{phase}" if node else f"{self.component}/{phase}"
+        return f"{self.component}/{node.name}/{phase.key}" if node else f"{self.component}/{phase.key}"
 
     def step(
-        self,
-        phase: str,
-        title: str,
-        probe: Probe,
-        apply: Apply,
-        *,
-        node: Node | None = None,
-        requires: frozenset[str] = frozenset(),
-        deadline: float = 300.0,
+        self, phase: Phase, title: str, probe: Probe, apply: Apply, *, node: Node | None = None, deadline: float = 300.0
     ) -> Step:
         """A step of this component, on a machine or on the component as a whole."""
         target = node.name if node else self.component
-        return Step(self.id(phase, node), self.component, target, phase, title, probe, apply, requires, deadline)
+        return Step(self.id(phase, node), self.component, target, phase, title, probe, apply, deadline=deadline)
 
     def state_step(
         self,
-        phase: str,
+        phase: Phase,
         title: str,
         node: Node,
         desired: Callable[[], DesiredState],
         *,
-        requires: frozenset[str],
         deadline: float = 300.0,
         verify: Verify | None = None,
     ) -> Step:
@@ -155,7 +147,6 @@ class MachineContext:
             machine=node.name,
             phase=phase,
             title=title,
-            requires=requires,
             desired=desired,
             machines=self.connections,
             artifacts=self.artifacts,

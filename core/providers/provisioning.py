@@ -13,6 +13,7 @@ from core.machines.gauges import APT, run_watched
 from core.machines.observed import HostFacts
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.errors import LoginRefused
+from core.model.phases import Phase
 from core.providers.base import MachineSpec, ManagesNetwork
 from core.providers.machine_context import MachineContext, Node, single_change
 from core.providers.systems import DISTRIBUTIONS, SUPPORTED
@@ -54,14 +55,11 @@ def create_step(context: MachineContext, node: Node, spec: Callable[[Node], Mach
         context.record(node, machine)
         report(f"machine {node.name} is running at {machine.address}")
 
-    return context.step("create", f"create {node.name}", probe, apply, node=node, deadline=900)
+    return context.step(Phase.CREATE, f"create {node.name}", probe, apply, node=node, deadline=900)
 
 
-def ssh_step(context: MachineContext, node: Node, before: Sequence[str] = ()) -> Step:
-    """The step that waits for SSH with the pinned host key, checks the machine, and marks it as ours.
-
-    Every step that changes something on the machine depends on this one. `before` are steps that the mark depends on.
-    """
+def ssh_step(context: MachineContext, node: Node) -> Step:
+    """The step that waits for SSH with the pinned host key, checks the machine, and marks it as ours."""
 
     async def probe() -> Sequence[Change]:
         if not context.exists(node):
@@ -89,8 +87,7 @@ def ssh_step(context: MachineContext, node: Node, before: Sequence[str] = ()) ->
             report(f"{node.name} has {facts.os}: {warning}", "warning")
         await context.ownership.claim(connection, context.component, node.name, facts, report)
 
-    requires = frozenset({context.id("create", node), *before})
-    return context.step("ssh", f"reach {node.name}", probe, apply, node=node, requires=requires)
+    return context.step(Phase.SSH, f"reach {node.name}", probe, apply, node=node)
 
 
 async def _console_lines(context: MachineContext, node: Node) -> Figures:

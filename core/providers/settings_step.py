@@ -13,35 +13,18 @@ from core.machines.settings.declared import Declared, DeclaredFile
 from core.machines.settings.record import Record
 from core.model.checks.reserved_settings import RUNTIMES
 from core.model.machine_settings import MachineSettings
+from core.model.phases import Phase
 from core.providers.machine_context import MachineContext, Node
 from core.store.surroundings import surroundings
 
-SETTINGS = "machine-settings"
-
 
 def settings_steps(context: MachineContext, node: Node, settings: MachineSettings, record: bytes | None) -> list[Step]:
-    """One step, unless there is nothing to apply or to undo; the machine's `record` is None if it has not answered."""
+    """The step for a machine's settings, unless there are none to apply or to undo.
+
+    `record` is the machine's own record of applied settings, None if the machine has not answered.
+    """
     may_have_some = node.name in context.machines if record is None else bool(record)
     return [_settings_step(context, node, settings)] if settings or may_have_some else []
-
-
-def with_settings_first(steps: Sequence[Step]) -> list[Step]:
-    """What needs a prepared machine waits for its settings, which may mount a disk for etcd or for volumes.
-
-    Not on a node that serves: its settings wait for its turn, and that for etcd.
-    """
-    unqueued = (step for step in steps if step.phase == SETTINGS and step.requires == {_system_of(step)})
-    following = {_system_of(step): step.id for step in unqueued}
-
-    def ordered(step: Step) -> Step:
-        settings = {following[need] for need in step.requires & following.keys()}
-        return replace(step, requires=step.requires | settings) if settings and step.phase != SETTINGS else step
-
-    return list(map(ordered, steps))
-
-
-def _system_of(step: Step) -> str:
-    return f"{step.component}/{step.target}/system"
 
 
 def _settings_step(context: MachineContext, node: Node, settings: MachineSettings) -> Step:
@@ -64,18 +47,17 @@ def _settings_step(context: MachineContext, node: Node, settings: MachineSetting
         hidden = (path for path in present.files_to_write if present.declared.files[path].file.secret)
         return [_hidden_content(present.declared.files[path]) for path in hidden]
 
-    title, requires = f"declared settings on {node.name}", frozenset({context.id("system", node)})
-    step = context.step(SETTINGS, title, probe, apply, node=node, requires=requires, deadline=900)
+    step = context.step(Phase.SETTINGS, f"declared settings on {node.name}", probe, apply, node=node, deadline=900)
     return replace(step, advice=advice) if surroundings().is_blind else step
 
 
 def _hidden_content(entry: DeclaredFile) -> str:
-    """Root may run it, so whoever deploys the plan has to know."""
+    """The warning about a file whose content the plan hides. Root may run that file, so the deployer has to know."""
     file = f"{entry.file.path} (mode {entry.file.mode:04o}, from {entry.source})"
     return f"this plan's author may not deploy, and can choose the hidden content of {file}; check it first"
 
 
 def _unknown_readers(comparison: Comparison) -> list[str]:
-    """A new machine gets its container runtime later."""
+    """The units that files name in `restarts` and the machine lacks, except runtimes, which a new one gets later."""
     readers = {name for entry in comparison.declared.files.values() for name in entry.readers}
     return sorted(name for name in readers - {*RUNTIMES} if comparison.unit(name).load == "not-found")

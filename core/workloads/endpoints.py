@@ -4,16 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from core.model.ports.connections import Unit
 from core.model.ports.endpoint import Endpoint
 from core.model.schema.container import Application
 from core.model.schema.declaration import Declaration
 from core.model.schema.scope import Scope
-
-
-def endpoints_step_id(unit: Unit) -> str:
-    """The id of the step that determines a unit's endpoints."""
-    return "/".join((*(part for part in unit if part), "endpoints"))
 
 
 async def scope_advice(document: Declaration, component: str, *applications: Application) -> list[str]:

@@ -14,6 +14,7 @@ from core.catalogue.classes.class_entry import ClassEntry
 from core.catalogue.classes.host import DockerContainerHost
 from core.catalogue.library import library
 from core.engine.step import Change, Report, Step
+from core.model.phases import Phase
 from core.model.ports.connections import ApplicationHost
 from core.model.schema.container import Application
 from core.store.vault import MarkedSecret, mask_secrets
@@ -131,18 +132,18 @@ def _has_hooks(application_class: type[DockerApplication]) -> bool:
     return any(getattr(application_class, name) is not getattr(DockerApplication, name) for name in names)
 
 
-def start_step(hooks: Hooks, target: str, requires: frozenset[str]) -> Step:
+def start_step(hooks: Hooks, target: str) -> Step:
     """The step that calls the first hook."""
-    return replace(_step(hooks, "started", target, requires), probe=hooks.probe_start, apply=hooks.start)
+    return replace(_step(hooks, Phase.START_HOOK, target), probe=hooks.probe_start, apply=hooks.start)
 
 
-def finish_step(hooks: Hooks, target: str, requires: frozenset[str]) -> Step:
+def finish_step(hooks: Hooks, target: str) -> Step:
     """The step that calls the second hook."""
-    return _step(hooks, "finished", target, requires)
+    return _step(hooks, Phase.FINISH_HOOK, target)
 
 
-def _step(hooks: Hooks, phase: str, target: str, requires: frozenset[str]) -> Step:
+def _step(hooks: Hooks, phase: Phase, target: str) -> Step:
     component, application = hooks.owner.name, hooks.application
-    step_id = f"{component}/{application.name}/{phase}"
+    step_id = f"{component}/{application.name}/{phase.key}"
     title = f"{application.catalogue}: installation of {application.name} {phase}"
-    return Step(step_id, component, target, phase, title, hooks.probe_finish, hooks.finish, requires)
+    return Step(step_id, component, target, phase, title, hooks.probe_finish, hooks.finish)

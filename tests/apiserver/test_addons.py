@@ -22,6 +22,7 @@ from core.kube.client.api import Cluster
 from core.machines.artifacts import version_table
 from core.machines.state import File
 from core.model.document import parse
+from core.model.phases import Phase
 from core.providers.cloud_services import SETTINGS, CloudClient
 from core.support.errors import Refusal, Trouble, Unreachable
 from tests.apiserver.servers import running
@@ -92,7 +93,7 @@ async def converge(*steps: Step) -> None:
 
 async def deploy(context: ClusterContext, addons: str) -> None:
     steps = await addon_steps(context, parse(DOCUMENT % addons))
-    await converge(*(step for step in steps if step.phase in INSTALLED))
+    await converge(*(step for step in steps if step.phase.stored in INSTALLED))
 
 
 async def classes(cluster: Cluster) -> dict[str, str]:
@@ -175,7 +176,7 @@ async def test_a_cloud_service_that_does_not_answer_is_one_warning(context: Clus
     failures, lines = AddonFailures(), list[str]()
     silent = replace(context, cloud=Silent("cinder"))  # type: ignore[arg-type]
     steps = await addon_steps(silent, parse(DOCUMENT % ""), failures)
-    files, cinder = (step for step in steps if step.phase in ("cloud", "cinder"))
+    files, cinder = (step for step in steps if step.phase in (Phase.CLOUD_CREDENTIALS, Phase.CINDER))
     [change] = await cinder.probe()
     assert change.after == "no answer from Cinder"
     await files.apply(await files.probe(), lambda text, level="info": lines.append(f"{level}: {text}"))

@@ -17,6 +17,7 @@ from pathlib import Path
 from core.engine.bus import Bus
 from core.engine.run import RunRequest
 from core.engine.step import Change, Graph, Report, Step
+from core.model.phases import Phase
 from core.store import Store
 from tests.benchmarks.calibration import calibrate
 from tests.unit.engine.runs import run
@@ -78,7 +79,7 @@ def no_op(name: str, requires: frozenset[str], differs: bool) -> Step:
     async def apply(changes: Sequence[Change], report: Report) -> None:
         left.clear()
 
-    return Step(name, "bench", f"m-{name}", "nothing", "do nothing", probe, apply, requires)
+    return Step(name, "bench", f"m-{name}", Phase.SYSTEM, "do nothing", probe, apply, requires=requires)
 
 
 if __name__ == "__main__":

@@ -26,13 +26,16 @@ from core.engine.graph_run import Result
 from core.engine.plan import PlannedStep, plan
 from core.engine.policy import Policy
 from core.engine.run import Run, RunRequest
-from core.engine.step import Graph, Report, Step
-from core.environment.cloud_network import ports_steps, with_network_step
+from core.engine.step import Graph, Report
+from core.environment.cloud_network import cloud_network_steps, ports_steps
 from core.environment.context import EnvironmentContext
-from core.environment.plan.graph import preflight
+from core.environment.order.deployment import DEPLOYMENT_RULES
+from core.environment.order.rule import REQUIRES, Rule, ordered
+from core.environment.plan.preflight import preflight
 from core.environment.plan.removal import destroy_graph, removed_component_steps
 from core.model.document import dump, parse
 from core.model.environment import Environment
+from core.model.phases import Phase
 from core.providers.base import OpenPort
 from core.providers.machine_context import MachineContext, Node
 from core.providers.openstack.client.calls import Calls
@@ -75,18 +78,18 @@ async def graph(context: EnvironmentContext, publish: Publish = ()) -> Graph:
     """The steps of a deployment that change the cloud."""
     await context.observe()
     # These machines get no programs, so their publishers are not asked.
-    with patch("core.environment.plan.graph.refuse_missing_programs"):
+    with patch("core.environment.plan.preflight.refuse_missing_programs"):
         await preflight(context)
-    steps: list[Step] = []
+    steps = cloud_network_steps(context)
     for cluster in context.clusters.values():
         spec = partial(context.machine_spec, cluster.blueprint.cluster)
         steps += [create_step(cluster, node, spec) for node in cluster.blueprint.layout.nodes]
-        steps += [release_machine_step(cluster, node, []) for node in cluster.blueprint.layout.leaving]
-    steps = with_network_step(context, steps)
-    for cluster in context.clusters.values():
-        creations = [cluster.id("create", node) for node in cluster.blueprint.layout.nodes]
-        steps += ports_steps(context, cluster.name, lambda: publish, creations)
-    return Graph.of([*steps, *removed_component_steps(context)])
+        steps += [release_machine_step(cluster, node) for node in cluster.blueprint.layout.leaving]
+        steps += ports_steps(context, cluster.name, lambda: publish)
+    ports_last = Rule(
+        Phase.OPEN_PORTS, REQUIRES, Phase.CREATE, "There are no pods here whose steps would come between."
+    )
+    return ordered(context, [*steps, *removed_component_steps(context)], [*DEPLOYMENT_RULES, ports_last])
 
 
 async def deploy(store: Store, environment: Environment, publish: Publish = ()) -> RunOutcome:

@@ -5,6 +5,7 @@ Tests with a separate environment come first, as its machines would collide with
 
 from __future__ import annotations
 
+from core.model.phases import Phase
 from core.model.schema.role import EXTRA_ROLES
 from core.providers.base import OpenPort
 from tests.openstack.documents import environment
@@ -123,7 +124,7 @@ def test_floating_addresses_follow_the_document(shared: Project) -> None:
     assert floating == {"kube-1", "gateway-1"}
     changed = environment(cluster={"control_plane": {"floating_ip": False}})
     shared.environment = changed
-    assert [step.step.phase for step in shared.plan()] == ["ground"]
+    assert [step.step.phase for step in shared.plan()] == [Phase.CLOUD_NETWORK]
 
     shared.deployed(changed)
     floating = {record.name for record in shared.store.machines.list("lab") if record.floating}

@@ -6,6 +6,7 @@ import asyncio
 
 import pytest
 
+from core.model.phases import Phase
 from core.providers.base import OpenPort
 from core.support.errors import Refusal
 from tests.openstack.documents import environment
@@ -231,7 +232,7 @@ def test_environments_of_the_same_name_in_two_homes_are_separate(shared: Project
     shared.deployed()
     with Store(tmp_path_factory.mktemp("other")) as store:
         other = Project(shared.bed, store, environment(subnet="10.75.0.0/24"))
-        assert any(step.step.phase == "create" for step in other.plan()), "it sees none of the first one's machines"
+        assert any(step.step.phase is Phase.CREATE for step in other.plan()), "it sees none of the first one's machines"
         other.clean()
     assert len(list(shared.user.compute.servers())) == 3
     assert shared.plan() == []

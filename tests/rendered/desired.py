@@ -24,7 +24,7 @@ from core.cluster.networks.calico_settings import CONTROLLERS
 from core.cluster.networks.flannel import flannel_configuration
 from core.cluster.objects import objects_step
 from core.cluster.plan import steps as phases
-from core.cluster.plan.graph import cluster_steps
+from core.cluster.plan.cluster_steps import cluster_steps
 from core.cluster.spec.blueprint import Blueprint, Quirks
 from core.cluster.spec.certificates import cluster_leaves, node_leaves
 from core.cluster.spec.keyring import ENCRYPTION, Key, configuration
@@ -35,6 +35,7 @@ from core.environment.host_context import HostContext
 from core.machines.state import DesiredState
 from core.model.checks.addons import enabled_addons
 from core.model.document import parse
+from core.model.phases import Phase
 from core.model.ports.allocation import ALL_PORTS
 from core.providers.base import CloudMachine
 from core.providers.machine_context import MachineContext
@@ -93,13 +94,13 @@ def _recording(desired: Desired) -> Iterator[None]:
     """Note the state or the objects of each step that is made in the block."""
     state_step = MachineContext.state_step
 
-    def note_state(context: MachineContext, phase: str, title: str, node: Any, state: Any, **options: Any) -> Any:
+    def note_state(context: MachineContext, phase: Phase, title: str, node: Any, state: Any, **options: Any) -> Any:
         desired.states[node.name].append(state())
         return state_step(context, phase, title, node, state, **options)
 
-    def note_objects(context: ClusterContext, phase: str, title: str, objects: Callable[[], Any], requires: Any) -> Any:
+    def note_objects(context: ClusterContext, phase: Phase, title: str, objects: Callable[[], Any]) -> Any:
         desired.objects += objects()
-        return objects_step(context, phase, title, objects, requires)
+        return objects_step(context, phase, title, objects)
 
     with (
         patch.object(MachineContext, "state_step", note_state),
@@ -111,7 +112,9 @@ def _recording(desired: Desired) -> Iterator[None]:
 
 def _add_cluster(desired: Desired, context: EnvironmentContext, cluster: ClusterContext) -> None:
     blueprint = cluster.blueprint
-    cluster_steps(cluster, partial(context.machine_spec, blueprint.cluster), members=None)
+    # Titles name machines in this order, whatever the order of their steps: a changed text makes its suite due.
+    desired.states |= {node.name: [] for node in blueprint.layout.nodes if node.name not in blueprint.voters}
+    cluster_steps(cluster, partial(context.machine_spec, blueprint.cluster))
     _add_etcd(desired, blueprint)
     _add_network(desired, blueprint)
     if acme := blueprint.cluster.acme:

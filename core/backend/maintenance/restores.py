@@ -41,7 +41,7 @@ from core.environment.backups.volumes.restore_request import (
 )
 from core.environment.context import EnvironmentContext
 from core.environment.machine_ownership import reclaim_machines
-from core.environment.plan.graph import preflight
+from core.environment.plan.preflight import preflight
 from core.environment.restore.checks import (
     Target,
     describe_newer_objects,

@@ -30,7 +30,7 @@ from core.engine.lock import live_holder, require_no_active_run
 from core.engine.run import Run
 from core.environment.context import EnvironmentContext
 from core.environment.machine_ownership import refuse_destruction, refuse_foreign_machines
-from core.environment.plan.graph import refuse_early
+from core.environment.plan.preflight import refuse_early
 from core.environment.plan.staged_upgrade import choose_nodes
 from core.environment.runs import (
     LIVE,

@@ -9,6 +9,7 @@ from core.api.home.runs import PlanChange, PlanStep
 from core.engine.changes import diff_lines
 from core.engine.plan import PlannedStep
 from core.engine.step import Change
+from core.model.phases import Phase
 from core.support.redact import redact
 
 
@@ -18,7 +19,7 @@ def plan_steps(planned: Iterable[PlannedStep], durations: Mapping[str, float]) -
     `durations` has the seconds that each phase took in earlier runs.
     """
     return tuple(
-        _step(probed, durations.get(probed.step.phase))
+        _step(probed, durations.get(probed.step.phase.stored))
         for probed in _with_certain_refusals(planned)
         if probed.changes or probed.trouble
     )
@@ -32,7 +33,7 @@ def _with_certain_refusals(planned: Iterable[PlannedStep]) -> Iterator[PlannedSt
     changing: set[str] = set()
     for probed in planned:
         follows_change = bool(changing & (probed.step.dependencies | probed.step.behind))
-        if follows_change or (probed.changes and probed.step.phase not in ("place", "registry")):
+        if follows_change or (probed.changes and probed.step.phase not in (Phase.NAMESPACE, Phase.REGISTRY_LOGIN)):
             changing.add(probed.step.id)
         yield replace(probed, refused=False) if follows_change else probed
 
@@ -40,7 +41,7 @@ def _with_certain_refusals(planned: Iterable[PlannedStep]) -> Iterator[PlannedSt
 def _step(planned: PlannedStep, seconds: float | None) -> PlanStep:
     step = planned.step
     changes = tuple(_change(change) for change in planned.changes)
-    identity = (step.id, step.component, step.target, step.phase, step.title)
+    identity = (step.id, step.component, step.target, step.phase.stored, step.title)
     return PlanStep(*identity, planned.trouble, changes, seconds, planned.advice, planned.losses, planned.refused)
 
 

@@ -14,6 +14,7 @@ from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.rows import AnyRow
 from core.machines.ssh.connection import Connection
+from core.model.phases import Phase
 from core.support.errors import Trouble
 from core.support.spelling import counted
 
@@ -46,7 +47,7 @@ def reencryption_step(context: ClusterContext) -> Step:
         ambiguous = False
         report(f"encrypted {counted(len(secrets), 'Secret')} with {write_key.name}")
 
-    return context.step("secrets", "encrypt all Secrets with the key in use", probe, apply, deadline=1800)
+    return context.step(Phase.ENCRYPT_SECRETS, "encrypt all Secrets with the key in use", probe, apply, deadline=1800)
 
 
 async def count_encrypted(member: Connection, name: str) -> int:

@@ -15,13 +15,14 @@ from core.cluster.daemons.etcd import etcdctl
 from core.cluster.spec.certificates import ETCD_API, ETCD_NETWORK, ETCD_OPERATOR
 from core.engine.step import Change, Report, Step
 from core.machines.ssh.connection import Connection
+from core.model.phases import Phase
 from core.support.errors import Transient
 
 _ROOT_ROLE = "root"
 """etcd's built-in role with all permissions; access control cannot be enabled without it."""
 
 
-def access_control_step(context: ClusterContext, prefix: str, requires: Sequence[str]) -> Step:
+def access_control_step(context: ClusterContext, prefix: str) -> Step:
     """Create etcd's users and roles, and enable access control; the network's keys begin with `prefix`."""
 
     async def probe() -> Sequence[Change]:
@@ -44,7 +45,7 @@ def access_control_step(context: ClusterContext, prefix: str, requires: Sequence
             await etcdctl(voter, command)
         report(f"etcd: access control enabled; user {ETCD_NETWORK} is limited to {prefix or 'no key'}")
 
-    return context.step("etcd-access", "etcd's access control", probe, apply, requires=frozenset(requires))
+    return context.step(Phase.ETCD_ACCESS, "etcd's access control", probe, apply)
 
 
 _GRANTS = ((ETCD_OPERATOR, _ROOT_ROLE), (ETCD_API, _ROOT_ROLE), (ETCD_NETWORK, ETCD_NETWORK))

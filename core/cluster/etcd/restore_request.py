@@ -32,9 +32,6 @@ REVISION_BUMP = 1_000_000_000
 _PROCESS_NONCE = secrets.token_hex(4)
 """Distinguishes this process from a later one with the same pid."""
 
-KUBELETS_PHASE = "start-kubelets"
-"""The phase that starts the kubelets after a restore."""
-
 
 @dataclass(frozen=True, slots=True)
 class Restore:

@@ -28,6 +28,7 @@ from core.cluster.spec.versions import recorded_versions
 from core.engine.metering import Meter
 from core.engine.step import Change, Report, Step
 from core.machines.ssh.connection import Connection
+from core.model.phases import Phase
 from core.model.schema.versions import version_order
 from core.store.keys import open_private_file
 from core.support.errors import Refusal, Transient, Trouble
@@ -89,7 +90,9 @@ def snapshot_step(context: ClusterContext) -> Step:
         snapshots.append(await take_snapshot(context, report))
         _forget_unneeded_keys(context)
 
-    return context.step("snapshot", f"take a snapshot of {context.name}", probe, apply, deadline=2 * SNAPSHOT_TIMEOUT)
+    return context.step(
+        Phase.SNAPSHOT, f"take a snapshot of {context.name}", probe, apply, deadline=2 * SNAPSHOT_TIMEOUT
+    )
 
 
 async def fetch_snapshot(context: ClusterContext, member: Connection, report: Report) -> Path:

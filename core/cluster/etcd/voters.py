@@ -27,12 +27,13 @@ from core.machines.difference import diff
 from core.machines.facts import gather
 from core.machines.observed import Facts
 from core.machines.ssh.connection import Connection
+from core.model.phases import Phase
 from core.support.backoff import Backoff
 from core.support.deadlines import moved
 from core.support.errors import Refusal, Transient, Trouble, Unknown
 
 
-def voter_step(context: ClusterContext, node: Node, roster: Sequence[str], requires: frozenset[str]) -> Step:
+def voter_step(context: ClusterContext, node: Node, roster: Sequence[str]) -> Step:
     """Make a node a voter: bootstrap it together with the others of `roster`, or join it to them."""
 
     async def probe() -> Sequence[Change]:
@@ -48,17 +49,15 @@ def voter_step(context: ClusterContext, node: Node, roster: Sequence[str], requi
         else:
             await _bootstrap(context, node, roster, report)
 
-    return context.step("etcd", f"etcd on {node.name}", probe, apply, node=node, requires=requires, deadline=240)
+    return context.step(Phase.ETCD, f"etcd on {node.name}", probe, apply, node=node, deadline=240)
 
 
-def no_etcd_step(context: ClusterContext, node: Node, requires: frozenset[str]) -> Step:
+def no_etcd_step(context: ClusterContext, node: Node) -> Step:
     """Remove etcd from a node that should not vote."""
-    return context.state_step("etcd", f"no etcd on {node.name}", node, no_etcd_state, requires=requires)
+    return context.state_step(Phase.ETCD, f"no etcd on {node.name}", node, no_etcd_state)
 
 
-def leave_step(
-    context: ClusterContext, node: Node, requires: frozenset[str], member_change: MemberChange | None
-) -> Step:
+def leave_step(context: ClusterContext, node: Node, member_change: MemberChange | None) -> Step:
     """Remove a node from etcd's members, whether its machine still exists or not.
 
     `member_change` is None if it is not known yet whether the node is a member.
@@ -73,9 +72,7 @@ def leave_step(
     async def apply(changes: Sequence[Change], report: Report) -> None:
         await _leave(context, node, report)
 
-    return context.step(
-        "etcd-leave", f"remove {node.name} from etcd", probe, apply, node=node, requires=requires, deadline=120
-    )
+    return context.step(Phase.LEAVE_ETCD, f"remove {node.name} from etcd", probe, apply, node=node, deadline=120)
 
 
 def stray_learners_step(context: ClusterContext, names: Sequence[str]) -> Step:
@@ -94,7 +91,7 @@ def stray_learners_step(context: ClusterContext, names: Sequence[str]) -> Step:
             await _change_membership(voter, f"member remove {member.id}", report)
             report(f"etcd: removed learner {member.name or member.peer}")
 
-    return context.step("etcd-strays", "remove stray etcd learners", probe, apply, deadline=120)
+    return context.step(Phase.STRAY_LEARNERS, "remove stray etcd learners", probe, apply, deadline=120)
 
 
 def stray_learners(context: ClusterContext, members: Sequence[Member], names: Sequence[str]) -> list[Member]:

@@ -13,13 +13,17 @@ from core.engine.step import Change, Report, Step
 from core.kube.objects.pod_progress import watching_pods
 from core.kube.operations.availability import controllers
 from core.kube.rows import PodRow
+from core.model.phases import Phase
 from core.support.errors import Trouble
 
 
-def conditions_step(context: ClusterContext, requires: Sequence[str], *, new: bool) -> Step:
-    """A `new` cluster is announced, with its warnings, even if there is nothing to wait for."""
+def conditions_step(context: ClusterContext, *, new: bool) -> Step:
+    """The step that waits until the cluster's conditions hold.
+
+    A `new` cluster is announced, with its warnings, even if there is nothing to wait for.
+    """
     waiting, title = _ConditionWait(context, new), "wait for all conditions"
-    return context.step("conditions", title, waiting.probe, waiting.apply, requires=frozenset(requires), deadline=300)
+    return context.step(Phase.CLUSTER_HEALTHY, title, waiting.probe, waiting.apply, deadline=300)
 
 
 def _is_replica(pod: PodRow) -> bool:

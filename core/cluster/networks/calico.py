@@ -15,13 +15,14 @@ from core.cluster.networks.calico_node import NODE_IMAGES, calico_state
 from core.cluster.networks.calico_objects import controller_objects, plugin_objects
 from core.cluster.networks.calico_restore import end_unknown_sandboxes
 from core.cluster.networks.calico_settings import run_calicoctl, settings_step
-from core.cluster.networks.protocol import Network, NetworkHealth, requiring
+from core.cluster.networks.protocol import Network, NetworkHealth
 from core.cluster.objects import objects_step
 from core.cluster.spec.blueprint import Blueprint
 from core.cluster.spec.layout import Node
 from core.engine.step import Report, Step
 from core.machines.ssh.connection import Connection
 from core.machines.state import DesiredState
+from core.model.phases import Phase
 from core.support.errors import Trouble, Unreachable
 
 CALICO_NODES = "/calico/resources/v3/projectcalico.org/nodes/"
@@ -51,14 +52,10 @@ class Calico(Network):
     def access_objects(self) -> list[Manifest]:
         return plugin_objects()
 
-    def with_steps(self, context: ClusterContext, steps: Sequence[Step], *, new: bool) -> list[Step]:
-        """No pod has a network without the controllers; those of a new cluster start beside calico-node."""
-        before = context.id("control-plane" if new else "network", context.first_control_plane)
-        settings = settings_step(context, [before], first=new)
-        objects, requires = partial(controller_objects, context.blueprint), [context.id("access"), settings.id]
-        controllers = objects_step(context, "calico", "Calico's controllers", objects, requires)
-        steps = requiring(steps, ("network",) if new else (), settings)
-        return [*requiring(steps, ("conditions",), controllers), settings, controllers]
+    def steps(self, context: ClusterContext) -> list[Step]:
+        objects = partial(controller_objects, context.blueprint)
+        controllers = objects_step(context, Phase.CALICO_CONTROLLERS, "Calico's controllers", objects)
+        return [settings_step(context, first=context.members is None), controllers]
 
     async def problem(self, context: ClusterContext, node: Node) -> str:
         return (await observe_network(await context.connect(node))).problem

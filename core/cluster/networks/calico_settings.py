@@ -15,6 +15,7 @@ from core.machines.difference import diff
 from core.machines.facts import gather
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.errors import last_lines
+from core.model.phases import Phase
 from core.support.errors import Transient, Unknown
 from core.support.programs import Completed
 
@@ -62,7 +63,7 @@ async def run_calicoctl(
     return await context.ask_control_plane(run)
 
 
-def settings_step(context: ClusterContext, requires: Sequence[str], *, first: bool) -> Step:
+def settings_step(context: ClusterContext, *, first: bool) -> Step:
     """Write the configuration of Calico's controllers before they start; if it is `first`, it installs calicoctl."""
 
     async def lacks_calicoctl() -> bool:
@@ -93,4 +94,4 @@ def settings_step(context: ClusterContext, requires: Sequence[str], *, first: bo
         await run_calicoctl(context, "apply -f -", json.dumps(CONTROLLERS), check=True)
         report("configured Calico's controllers")
 
-    return context.step("calico-settings", "Calico's settings", probe, apply, requires=frozenset(requires))
+    return context.step(Phase.CALICO_SETTINGS, "Calico's settings", probe, apply)

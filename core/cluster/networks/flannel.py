@@ -12,14 +12,14 @@ from typing import Any
 
 from core.cluster.context import ClusterContext, single_change
 from core.cluster.daemons.etcd import etcdctl
-from core.cluster.immutable_options import OPTIONS
 from core.cluster.networks.files import bridge_state, conflist, etcd_credentials
-from core.cluster.networks.protocol import Network, NetworkHealth, requiring
+from core.cluster.networks.protocol import Network, NetworkHealth
 from core.cluster.spec.blueprint import Blueprint, unit_file
 from core.cluster.spec.layout import Node
 from core.engine.step import Change, Report, Step
 from core.machines.ssh.connection import Connection
 from core.machines.state import Binary, DesiredState, Unit
+from core.model.phases import Phase
 from core.support.errors import Refusal, Transient, Trouble, Unreachable
 
 FLANNEL_KEY = "/coreos.com/network/config"
@@ -53,9 +53,8 @@ class Flannel(Network):
         )
         return blueprint.versioned(state)
 
-    def with_steps(self, context: ClusterContext, steps: Sequence[Step], *, new: bool) -> list[Step]:
-        configuration = _configuration_step(context, [context.id(OPTIONS)])
-        return [*requiring(steps, ("network",), configuration), configuration]
+    def steps(self, context: ClusterContext) -> list[Step]:
+        return [_configuration_step(context)]
 
     async def problem(self, context: ClusterContext, node: Node) -> str:
         return await flanneld_problem(await context.connect(node))
@@ -153,7 +152,7 @@ def read_leases(fields: str) -> dict[str, str]:
     return leases
 
 
-def _configuration_step(context: ClusterContext, requires: Sequence[str]) -> Step:
+def _configuration_step(context: ClusterContext) -> Step:
     """Write the configuration, which every flanneld waits for, and remove leases of addresses that no machine has.
 
     A machine with a new address gets its previous subnet only if nobody leases it (flannel,
@@ -181,4 +180,4 @@ def _configuration_step(context: ClusterContext, requires: Sequence[str]) -> Ste
         for change in await probe():
             await etcdctl(voter, f"del '{change.subject.removeprefix('etcd key ')}'")
 
-    return context.step("flannel", "Flannel's configuration", probe, apply, requires=frozenset(requires))
+    return context.step(Phase.FLANNEL_SETTINGS, "Flannel's configuration", probe, apply)

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from typing import Protocol
 
 from core.cluster.context import ClusterContext
@@ -26,8 +26,8 @@ class NetworkHealth:
 class Network(Protocol):
     """A pod network; the defaults are for one that has no such part.
 
-    `artifacts` are its programs in the version table; its step `NAME-settings` needs the `tools` among them on a
-    control plane. `node_images` run on every machine outside Kubernetes, and `pod_images` in pods. `etcd_prefix` is
+    `artifacts` are its programs in the version table; only control planes need the `tools` among
+    them. `node_images` run on every machine outside Kubernetes, and `pod_images` in pods. `etcd_prefix` is
     where its `daemons` keep their data. One that `runs_in_pods` is deployed by components of the document.
     """
 
@@ -51,9 +51,9 @@ class Network(Protocol):
         """The RBAC rules of its programs on the machines."""
         return []
 
-    def with_steps(self, context: ClusterContext, steps: Sequence[Step], *, new: bool) -> list[Step]:
-        """The steps of a cluster, which may be `new`, with the network's own between them."""
-        return list(steps)
+    def steps(self, context: ClusterContext) -> list[Step]:
+        """The network's steps for the whole cluster, such as its settings."""
+        return []
 
     async def problem(self, context: ClusterContext, node: Node) -> str:
         """Why the network does not run on a machine, empty if it does. Raises `Unreachable`."""
@@ -76,8 +76,3 @@ class Network(Protocol):
     async def after_restore(self, context: ClusterContext, member: Connection, report: Report) -> Mapping[str, str]:
         """Make the machines and the restored etcd `member` agree; returns a last command for those that need one."""
         return {}
-
-
-def requiring(steps: Sequence[Step], phases: Collection[str], required: Step) -> list[Step]:
-    """The steps, of which those of these phases require one more."""
-    return [replace(step, requires=step.requires | {required.id}) if step.phase in phases else step for step in steps]

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from core.cluster.context import ClusterContext
 from core.cluster.networks import network_images
 from core.cluster.spec.layout import Node
-from core.cluster.updates.rolling import UpdateOrder
 from core.engine.metering import Meter
 from core.engine.step import Change, Report, Step
 from core.machines.bundle.archive import Bundle, image_member
@@ -17,6 +16,7 @@ from core.machines.settings.record import parse_record
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.errors import command_error
 from core.model.machine_settings import CONTAINERD
+from core.model.phases import Phase
 
 _PODS, _SERVICES = "k8s.io", "gondolier"
 """containerd's namespaces: that of the kubelet, and that of the pod network's services."""
@@ -28,36 +28,24 @@ _PINNED = "io.cri-containerd.pinned"
 """The kubelet never deletes an image with this label to free space (containerd, internal/cri/labels/labels.go)."""
 
 
-def with_bundled_images(
-    context: ClusterContext, bundle: Bundle, images: Sequence[str], order: UpdateOrder, steps: Sequence[Step]
-) -> list[Step]:
-    """The cluster's steps, in which nodes load the pod network's images and these, and pull none.
-
-    A serving node gets them before its update, and before any object of the cluster may refer to them.
-    """
-    steps_by_id = {step.id: step for step in steps}
+def bundled_images_step(context: ClusterContext, node: Node, bundle: Bundle, images: Sequence[str]) -> Step:
+    """The step in which a node loads the pod network's images and these from a bundle, so that it pulls none."""
     # With Docker, only the pod network's services run in containerd itself.
     of_pods = images if context.blueprint.cluster.runtime == "containerd" else ()
-    images_by_namespace = {_PODS: of_pods, _SERVICES: network_images(context.blueprint)}
-    for node in context.blueprint.layout.nodes:
-        loader = _ImageLoader(context, node, bundle, images_by_namespace)
-        serves = node.name in order and not _awaits_containerd(context, node)
-        requires = frozenset({context.id("ssh" if serves else "runtime", node)})
-        title = f"images for {node.name}"
-        step = context.step("images", title, loader.probe, loader.apply, node=node, requires=requires, deadline=3600)
-        steps_by_id[step.id] = step
-        for step_id in (context.id(phase, node) for phase in ("kubelet", "network", *(("turn",) if serves else ()))):
-            steps_by_id[step_id] = replace(steps_by_id[step_id], requires=steps_by_id[step_id].requires | {step.id})
-        if serves:
-            access = steps_by_id[context.id("access")]
-            steps_by_id[access.id] = replace(access, after=access.after | {step.id})
-    return list(steps_by_id.values())
+    loader = _ImageLoader(context, node, bundle, {_PODS: of_pods, _SERVICES: network_images(context.blueprint)})
+    title = f"images for {node.name}"
+    return context.step(Phase.NODE_IMAGES, title, loader.probe, loader.apply, node=node, deadline=3600)
 
 
-def _awaits_containerd(context: ClusterContext, node: Node) -> bool:
-    """Whether containerd has not started since a declared file changed; only the node's turn can repair that."""
+def loads_before_update(context: ClusterContext, node: Node) -> bool:
+    """Whether a node loads its images while it still serves.
+
+    It cannot if containerd has not started since a declared file changed; only the node's update can repair that.
+    """
+    if node.name not in context.update_order:
+        return False
     record = context.blueprint.quirks_of(node).settings_record
-    return CONTAINERD in parse_record(node.name, record or None).restarts
+    return CONTAINERD not in parse_record(node.name, record or None).restarts
 
 
 @dataclass(frozen=True, slots=True)

@@ -15,6 +15,7 @@ from core.cluster.spec.certificates import (
 from core.cluster.spec.layout import Node
 from core.cluster.spec.pki import Leaf, Pki
 from core.engine.step import Change, Report, Step
+from core.model.phases import Phase
 from core.support.errors import Refusal, Unknown
 
 
@@ -37,7 +38,7 @@ def pki_step(context: ClusterContext) -> Step:
             pki.issue(leaf)
         report("issued authorities and client certificates")
 
-    return context.step("pki", "issue the cluster's certificates", probe, apply)
+    return context.step(Phase.AUTHORITIES, "issue the cluster's certificates", probe, apply)
 
 
 def _changes(pki: Pki, leaves: Iterable[Leaf]) -> list[Change]:
@@ -75,7 +76,4 @@ def certificates_step(context: ClusterContext, node: Node) -> Step:
             blueprint.pki.issue(leaf)
         report(f"issued certificates of {node.name}")
 
-    requires = frozenset({context.id("create", node), context.id("pki")})
-    return context.step(
-        "identity", f"issue the certificates of {node.name}", probe, apply, node=node, requires=requires
-    )
+    return context.step(Phase.CERTIFICATES, f"issue the certificates of {node.name}", probe, apply, node=node)

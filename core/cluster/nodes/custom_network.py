@@ -16,20 +16,17 @@ from core.engine.step import Change, Report, Step
 from core.kube.client import paths
 from core.kube.objects.pod_progress import watching_pods
 from core.kube.rows.status_text import pod_ready
+from core.model.phases import Phase
 from core.support.deadlines import Deadline
 from core.support.errors import Trouble
-
-PHASE = "custom-network"
 
 NETWORK_SECONDS = 300.0
 
 
-def custom_network_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> Step:
+def custom_network_step(context: ClusterContext, node: Node) -> Step:
     wait, title = _NetworkWait(context, node), f"wait for the pod network on {node.name}"
     # Longer than the wait, so that its own error says what is missing.
-    return context.step(
-        PHASE, title, wait.probe, wait.apply, node=node, requires=frozenset(requires), deadline=NETWORK_SECONDS + 60
-    )
+    return context.step(Phase.CUSTOM_NETWORK, title, wait.probe, wait.apply, node=node, deadline=NETWORK_SECONDS + 60)
 
 
 @dataclass(frozen=True, slots=True)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 from functools import partial
 
 from core.cluster.context import ClusterContext
@@ -17,11 +16,10 @@ from core.engine.step import Change, Report, Step
 from core.machines.apply_state import apply_state
 from core.machines.facts import gather
 from core.machines.state import DesiredState
-
-PHASE = "former-gateways"
+from core.model.phases import Phase
 
 _TRACE = DesiredState(absent=(AGENT,))
-"""What tells a former gateway from a control plane with an HAProxy of the user's, and so is removed last."""
+"""The agent's file tells a former gateway from a control plane with a user's HAProxy, so it is removed last."""
 
 _DELETE_RULES = "/usr/sbin/nft 'add table inet gondolier_gateway; delete table inet gondolier_gateway'"
 """Only a table that exists can be deleted (nft(8), "Tables")."""
@@ -42,8 +40,7 @@ def former_gateways_step(context: ClusterContext) -> Step:
         for node in nodes:
             await _retire(context, node, report)
 
-    reached = frozenset(context.id("ssh", node) for node in context.blueprint.layout.control_planes)
-    return replace(context.step(PHASE, "stop publishing ports on the control planes", probe, apply), after=reached)
+    return context.step(Phase.FORMER_GATEWAYS, "stop publishing ports on the control planes", probe, apply)
 
 
 async def former_gateways(context: ClusterContext) -> list[Node]:

@@ -12,9 +12,10 @@ from core.cluster.waiting import api_problem
 from core.engine.step import Change, Report, Step
 from core.kube.client import paths
 from core.kube.rows import NodeRow
+from core.model.phases import Phase
 
 
-def former_nodes_step(context: ClusterContext, requires: Sequence[str]) -> Step:
+def former_nodes_step(context: ClusterContext) -> Step:
     """Delete the nodes that Gondolier created and no longer has, with their pod network data."""
 
     async def probe() -> Sequence[Change]:
@@ -25,14 +26,14 @@ def former_nodes_step(context: ClusterContext, requires: Sequence[str]) -> Step:
     async def apply(changes: Sequence[Change], report: Report) -> None:
         for node in await _former_nodes(context):
             for step in (
-                removal.delete_node_step(context, node, ()),
-                removal.delete_network_data_step(context, node, ()),
+                removal.delete_node_step(context, node),
+                removal.delete_network_data_step(context, node),
             ):
                 if pending := await step.probe():
                     await step.apply(pending, report)
 
     title = "remove nodes without a machine"
-    return context.step("former-nodes", title, probe, apply, requires=frozenset(requires), deadline=120)
+    return context.step(Phase.FORMER_NODES, title, probe, apply, deadline=120)
 
 
 def _address(row: NodeRow) -> str | None:

@@ -21,9 +21,8 @@ from core.kube.client.api import Object
 from core.kube.client.errors import Conflict
 from core.kube.operations.drain import NodePods
 from core.machines.directory_trees import TREE_TIMEOUT
+from core.model.phases import Phase
 from core.support.errors import Transient
-
-PHASE = "former-workers"
 
 VACATING = "gondolier.io/vacating"
 """Annotation of a control plane that has its taint again, until its pods and volumes have left."""
@@ -31,8 +30,8 @@ VACATING = "gondolier.io/vacating"
 
 def former_workers_step(context: ClusterContext) -> Step:
     """Taint the control planes, then take from one after another what does not tolerate that."""
-    handover, requires = _Handover(context), frozenset({context.id("access")})
-    step = context.step(PHASE, "move pods off the control planes", handover.probe, handover.apply, requires=requires)
+    handover = _Handover(context)
+    step = context.step(Phase.FORMER_WORKERS, "move pods off the control planes", handover.probe, handover.apply)
     losses = handover.losses if context.blueprint.cluster.updates.drain.force else None
     return replace(step, deadline=TREE_TIMEOUT + draining.drain_seconds(context), advice=handover.advice, losses=losses)
 

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
-from dataclasses import replace
 from functools import partial
 
 from core.cluster.context import ClusterContext
@@ -15,7 +14,6 @@ from core.cluster.daemons.kubelet import kubelet_state
 from core.cluster.networks import network_images, network_of
 from core.cluster.networks.files import CONFLIST
 from core.cluster.spec.layout import Node
-from core.cluster.updates.rolling import UpdateOrder
 from core.engine.step import Change, Report, Step
 from core.machines.apply_state import apply_state
 from core.machines.difference import diff
@@ -24,6 +22,7 @@ from core.machines.gauges import IMAGE_PULLS, run_watched
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.errors import command_error
 from core.machines.state import DesiredState
+from core.model.phases import Phase
 from core.support.errors import Unknown
 
 _CTR = "/usr/local/bin/ctr -n gondolier"
@@ -33,41 +32,23 @@ _PULL_TIMEOUT = 540
 CONTROLLERS = ("kube-controller-manager", "kube-scheduler")
 """The programs of a control plane that neither kubelets nor the pod network wait for."""
 
-
-def with_prefetch(context: ClusterContext, order: UpdateOrder, steps: Sequence[Step]) -> list[Step]:
-    """The cluster's steps, plus prefetch steps for the nodes that are not serving yet."""
-    steps_by_id = {step.id: step for step in steps}
-    for node in context.blueprint.layout.nodes:
-        for prefetch, users in () if node.name in order else _prefetches(context, node):
-            steps_by_id[prefetch.id] = prefetch
-            for user in steps_by_id.keys() & set(users):
-                steps_by_id[user] = replace(steps_by_id[user], requires=steps_by_id[user].requires | {prefetch.id})
-    return list(steps_by_id.values())
+_State = Callable[[ClusterContext, Node], DesiredState]
 
 
-def _prefetches(context: ClusterContext, node: Node) -> Iterator[tuple[Step, list[str]]]:
-    """A node's prefetch steps, each with the ids of the steps that require it.
+def prefetch_steps(context: ClusterContext, node: Node) -> list[Step]:
+    """The steps that install the programs of a node that is not in service.
 
     A control plane has several, so that on a slow line each daemon starts while the next programs are on their way.
     """
-    yield _programs_step(context, node, _early_state), [context.id("kubelet", node), context.id("gateway", node)]
-    yield _images_step(context, node), [context.id("network", node)]
-    if not node.is_control_plane:
-        return
-    api_server = _programs_step(context, node, partial(_control_plane_programs, False), "api-server-programs")
-    yield api_server, [context.id("api-server", node), context.id("control-plane", node)]
-    controllers = _programs_step(context, node, partial(_control_plane_programs, True), "controller-programs")
-    yield controllers, [context.id("control-plane", node)]
-    if network_of(context.blueprint).tools:
-        name = context.blueprint.cluster.network
-        settings = [context.id(f"{name}-settings")] if node == context.first_control_plane else []
-        tools = _programs_step(context, node, _network_tools, f"{name}-programs")
-        yield tools, [context.id("network", node), *settings]
+    states: dict[Phase, _State] = {Phase.NODE_PROGRAMS: _early_state}
+    if node.is_control_plane:
+        states[Phase.API_PROGRAMS] = partial(_control_plane_programs, False)
+        states[Phase.CONTROLLER_PROGRAMS] = partial(_control_plane_programs, True)
+        states |= {Phase.CALICO_PROGRAMS: _network_tools} if network_of(context.blueprint).tools else {}
+    return [_programs_step(context, node, phase, state) for phase, state in states.items()]
 
 
-def _programs_step(
-    context: ClusterContext, node: Node, state: Callable[[ClusterContext, Node], DesiredState], name: str = "programs"
-) -> Step:
+def _programs_step(context: ClusterContext, node: Node, phase: Phase, state: _State) -> Step:
     """Install programs and packages of later phases on a machine that has none of the programs.
 
     Existing programs are replaced in their own phases, so that a daemon that restarts earlier keeps its version.
@@ -86,12 +67,8 @@ def _programs_step(
         connection, desired = await context.connect(node), state(context, node)
         await apply_state(connection, desired, await gather(connection, desired), context.artifacts, report)
 
-    title, requires = (
-        f"{name.replace('-', ' ')} for {node.name}",
-        frozenset(context.id(phase, node) for phase in ("system", "identity")),
-    )
-    step = context.step("programs", title, probe, apply, node=node, requires=requires, deadline=600)
-    return replace(step, id=context.id(name, node))
+    title = f"{phase.key.replace('-', ' ')} for {node.name}"
+    return context.step(phase, title, probe, apply, node=node, deadline=600)
 
 
 def _early_state(context: ClusterContext, node: Node) -> DesiredState:
@@ -131,7 +108,7 @@ async def _pull(connection: Connection, image: str) -> None:
         raise command_error(connection.name, command, completed)
 
 
-def _images_step(context: ClusterContext, node: Node) -> Step:
+def network_images_step(context: ClusterContext, node: Node) -> Step:
     """Pull the images of the pod network, unless it was set up on the machine before."""
 
     async def probe() -> Sequence[Change]:
@@ -149,5 +126,4 @@ def _images_step(context: ClusterContext, node: Node) -> Step:
         await asyncio.gather(*(_pull(connection, name) for name in names))
         report(f"{node.name}: pulled {', '.join(names)}")
 
-    title, requires = f"images for {node.name}", frozenset({context.id("runtime", node)})
-    return context.step("images", title, probe, apply, node=node, requires=requires, deadline=600)
+    return context.step(Phase.NODE_IMAGES, f"images for {node.name}", probe, apply, node=node, deadline=600)

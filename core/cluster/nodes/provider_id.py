@@ -14,6 +14,7 @@ from core.cluster.waiting import api_problem
 from core.engine.step import Change, Report, Step
 from core.kube.client import paths
 from core.kube.client.api import Object
+from core.model.phases import Phase
 
 
 def recreate_node_step(context: ClusterContext, node: Node) -> Step:
@@ -36,8 +37,7 @@ def recreate_node_step(context: ClusterContext, node: Node) -> Step:
             await api.create(paths.collection("v1", "nodes"), recreated_node(live))
             report(f"node {node.name} created again for its new server")
 
-    requires = frozenset({context.id("create", node), context.id("access")})
-    return context.step("renew-node", f"node of {node.name}", probe, apply, node=node, requires=requires)
+    return context.step(Phase.RECREATE_NODE, f"node of {node.name}", probe, apply, node=node)
 
 
 def has_stale_provider_id(live: Object, provider_id: str) -> bool:

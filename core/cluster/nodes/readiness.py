@@ -21,6 +21,7 @@ from core.kube.client import paths
 from core.kube.client.errors import Conflict
 from core.machines.facts import gather, gather_host
 from core.machines.state import DesiredState, Unit
+from core.model.phases import Phase
 from core.support.backoff import Backoff
 from core.support.deadlines import Deadline
 from core.support.errors import Trouble
@@ -35,7 +36,7 @@ _KUBELET = DesiredState(units=(Unit("kubelet.service"),))
 _STILL_TAINTED = "kube-controller-manager has not yet opened it for pods"
 
 
-def ready_step(context: ClusterContext, node: Node, requires: Sequence[str], *, relabels: bool = True) -> Step:
+def ready_step(context: ClusterContext, node: Node, *, relabels: bool = True) -> Step:
     """Give the node its labels and taints, wait until it is ready for pods, and finish its update."""
     is_declared = relabels and node.name not in context.blueprint.layout.undeclared
 
@@ -64,7 +65,7 @@ def ready_step(context: ClusterContext, node: Node, requires: Sequence[str], *, 
     # Longer than both waits, so that their own errors say what is missing.
     deadline = READY_SECONDS + WORKLOADS_TIMEOUT + 60
     title = f"wait for node {node.name}"
-    return context.step("ready", title, probe, apply, node=node, requires=frozenset(requires), deadline=deadline)
+    return context.step(Phase.NODE_READY, title, probe, apply, node=node, deadline=deadline)
 
 
 def _not_ready_error(node: Node, pending: Change) -> Trouble:

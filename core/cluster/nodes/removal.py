@@ -21,22 +21,26 @@ from core.engine.step import Change, Report, Step
 from core.kube.client import paths
 from core.kube.operations.image_pulls import PULL_SECONDS
 from core.machines.state import DesiredState, stopped_units
+from core.model.phases import Phase
+
+
+def spares_pods_with_data(context: ClusterContext, node: Node) -> bool:
+    """Whether the pods with local volumes on a leaving node may run until their data is nearly copied.
+
+    A control plane's kubelet needs its API server to stop pods, but an unhealthy member has to leave etcd first of all.
+    """
+    return not node.is_control_plane or all(member.healthy for member in context.members or ())
 
 
 def emptying_steps(
-    context: ClusterContext,
-    node: Node,
-    requires: Sequence[str],
-    also_replaced: Collection[str] = (),
-    *,
-    sparing: bool = True,
-) -> tuple[Step, Step]:
-    """Drain a node, then move its volumes; with `sparing`, their pods run until their data is nearly copied."""
-    drain = _drain_step(context, node, requires, sparing=sparing)
-    return drain, evacuation_step(context, node, [drain.id], partial(evict_by_uid, context, node), also_replaced)
+    context: ClusterContext, node: Node, also_replaced: Collection[str] = (), *, sparing: bool = True
+) -> list[Step]:
+    """Drain a node, and move its volumes; with `sparing`, their pods run until their data is nearly copied."""
+    evict = partial(evict_by_uid, context, node)
+    return [_drain_step(context, node, sparing=sparing), evacuation_step(context, node, evict, also_replaced)]
 
 
-def _drain_step(context: ClusterContext, node: Node, requires: Sequence[str], *, sparing: bool) -> Step:
+def _drain_step(context: ClusterContext, node: Node, *, sparing: bool) -> Step:
     """Move all pods that can run elsewhere off the node; skipped if the machine no longer exists."""
 
     async def spared() -> Collection[str]:
@@ -57,36 +61,29 @@ def _drain_step(context: ClusterContext, node: Node, requires: Sequence[str], *,
         await drain_node(context, node, report, await spared())
 
     # Longer than the drain, so that the drain's own error names the pods and what holds them.
-    step = context.step(
-        "drain",
-        f"drain {node.name}",
-        probe,
-        apply,
-        node=node,
-        requires=frozenset(requires),
-        deadline=max(drain_seconds(context), PULL_SECONDS) + 60,
-    )
+    deadline = max(drain_seconds(context), PULL_SECONDS) + 60
+    step = context.step(Phase.DRAIN, f"drain {node.name}", probe, apply, node=node, deadline=deadline)
     return replace(step, losses=lambda: drain_losses(context, node))
 
 
-_STOPS: dict[str, tuple[str, DesiredState]] = {
-    "stop-controllers": (
+_STOPS: dict[Phase, tuple[str, DesiredState]] = {
+    Phase.STOP_CONTROLLERS: (
         "stop the controllers on {}",
         stopped_units("kube-controller-manager.service", "kube-scheduler.service"),
     ),
     # It removes itself from the endpoints of the Service `kubernetes`.
-    "stop-api": ("stop the API server on {}", stopped_units("kube-apiserver.service")),
+    Phase.STOP_API_SERVER: ("stop the API server on {}", stopped_units("kube-apiserver.service")),
 }
 """Title and desired state of each phase that stops daemons of a leaving control plane."""
 
 
-def stop_step(context: ClusterContext, phase: str, node: Node, requires: Sequence[str]) -> Step:
+def stop_step(context: ClusterContext, phase: Phase, node: Node) -> Step:
     """Stop daemons of a leaving control plane before others depend on their absence."""
     title, state = _STOPS[phase]
-    return context.state_step(phase, title.format(node.name), node, lambda: state, requires=frozenset(requires))
+    return context.state_step(phase, title.format(node.name), node, lambda: state)
 
 
-def delete_node_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> Step:
+def delete_node_step(context: ClusterContext, node: Node) -> Step:
     """Delete the node from Kubernetes."""
 
     async def probe() -> Sequence[Change]:
@@ -105,12 +102,10 @@ def delete_node_step(context: ClusterContext, node: Node, requires: Sequence[str
         await (await context.api()).delete(f"/api/v1/nodes/{node.name}")
         report(f"node {node.name} deleted")
 
-    return context.step(
-        "delete-node", f"delete node {node.name}", probe, apply, node=node, requires=frozenset(requires)
-    )
+    return context.step(Phase.DELETE_NODE, f"delete node {node.name}", probe, apply, node=node)
 
 
-def delete_network_data_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> Step:
+def delete_network_data_step(context: ClusterContext, node: Node) -> Step:
     """Delete the machine's data from the pod network's datastore, so that no block of addresses leaks."""
     network = network_of(context.blueprint)
 
@@ -121,12 +116,10 @@ def delete_network_data_step(context: ClusterContext, node: Node, requires: Sequ
         await network.forget(context, node)
         report(f"network data of {node.name} deleted")
 
-    return context.step(
-        "forget-network", f"delete network data of {node.name}", probe, apply, node=node, requires=frozenset(requires)
-    )
+    return context.step(Phase.FREE_POD_ADDRESSES, f"delete network data of {node.name}", probe, apply, node=node)
 
 
-def release_machine_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> Step:
+def release_machine_step(context: ClusterContext, node: Node) -> Step:
     """Release the machine and delete its certificates and records."""
 
     async def probe() -> Sequence[Change]:
@@ -147,9 +140,7 @@ def release_machine_step(context: ClusterContext, node: Node, requires: Sequence
         context.forget(node)
         report(f"machine {node.name} released")
 
-    return context.step(
-        "delete", f"delete {node.name}", probe, apply, node=node, requires=frozenset(requires), deadline=300
-    )
+    return context.step(Phase.DELETE_MACHINE, f"delete {node.name}", probe, apply, node=node, deadline=300)
 
 
 async def _clean_up_if_owned(context: ClusterContext, node: Node, report: Report) -> None:

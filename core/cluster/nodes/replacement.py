@@ -11,6 +11,7 @@ from core.cluster.spec.layout import Node
 from core.cluster.spec.membership import Member, MemberChange
 from core.cluster.volumes.evacuation import evacuation_step
 from core.engine.step import Step
+from core.model.phases import Phase
 
 
 def replacement_member_changes(nodes: Sequence[Node], members: Sequence[Member]) -> list[MemberChange]:
@@ -24,27 +25,28 @@ def replacement_member_changes(nodes: Sequence[Node], members: Sequence[Member])
 
 
 def replacement_steps(context: ClusterContext, nodes: Sequence[Node], members: Sequence[Member] | None) -> list[Step]:
-    """Drain each running machine, move its volumes, and remove all that belongs to it, one after another.
+    """The steps that drain each running machine, move its volumes, and remove all that belongs to it.
 
     `members` are etcd's, None if it was never up: the machines are then only released.
     """
     if members is None:
-        return [removal.release_machine_step(context, node, ()) for node in nodes]
-    member_changes = {change.name: change for change in replacement_member_changes(nodes, members)}
-    steps, names = list[Step](), [node.name for node in nodes]
-    for node in nodes:
-        before = [steps[-1].id] if steps else []
-        is_only_api_server = context.blueprint.layout.api_servers == (node,)
-        if is_only_api_server:
-            steps.append(evacuation_step(context, node, before, None, names))
-        else:
-            steps += removal.emptying_steps(context, node, before, names)
-        if not is_only_api_server and node.is_control_plane and context.exists(node):
-            steps.append(removal.stop_step(context, "stop-api", node, [steps[-1].id]))
-        steps.append(voters.leave_step(context, node, frozenset({steps[-1].id}), member_changes.get(node.name)))
-        if not is_only_api_server:
-            # If the only API server goes, its replacement inherits the Node object and the network data.
-            steps.append(removal.delete_node_step(context, node, [steps[-1].id]))
-            steps.append(removal.delete_network_data_step(context, node, [steps[-1].id]))
-        steps.append(removal.release_machine_step(context, node, [steps[-1].id]))
-    return steps
+        return [removal.release_machine_step(context, node) for node in nodes]
+    changes = {change.name: change for change in replacement_member_changes(nodes, members)}
+    names = [node.name for node in nodes]
+    return [step for node in nodes for step in _node_steps(context, node, names, changes.get(node.name))]
+
+
+def _node_steps(context: ClusterContext, node: Node, names: Sequence[str], change: MemberChange | None) -> list[Step]:
+    leave, release = voters.leave_step(context, node, change), removal.release_machine_step(context, node)
+    if context.blueprint.layout.api_servers == (node,):
+        # If the only API server goes, its replacement inherits the Node object and the network data.
+        return [evacuation_step(context, node, None, names), leave, release]
+    has_api_server = node.is_control_plane and context.exists(node)
+    return [
+        *removal.emptying_steps(context, node, names),
+        *([removal.stop_step(context, Phase.STOP_API_SERVER, node)] if has_api_server else []),
+        leave,
+        removal.delete_node_step(context, node),
+        removal.delete_network_data_step(context, node),
+        release,
+    ]

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Collection, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Sequence
+from dataclasses import dataclass
 
 from core.cluster.context import ClusterContext, single_change
 from core.cluster.nodes.warm_up import as_pod, open_nodes
@@ -20,17 +20,17 @@ from core.kube.operations.availability import controllers, wait_until_complete, 
 from core.kube.operations.drain import STEADY_SECONDS, evict_pods, sort_pods
 from core.kube.rows import PodRow
 from core.kube.rows.status_text import pod_ready
+from core.model.phases import Phase
 from core.support.deadlines import moved
 from core.support.errors import Transient, Trouble
 
-PHASE = "spread"
 _MISSES = 2
 """How often a pod may come back to the same node before its workload is left as it is."""
 _CLOCK_MARGIN = 5.0
 
 
-def spread_step(context: ClusterContext, after: Collection[str], requires: Collection[str] = ()) -> Step:
-    """It has work only after a drain, also one of a run that did not finish."""
+def spread_step(context: ClusterContext) -> Step:
+    """The step that spreads replicas again. It has work only after a drain, in this run or an unfinished one."""
 
     async def probe() -> Sequence[Change]:
         return single_change("run", "check of the replicas that were moved") if displaced_workloads(context) else []
@@ -39,8 +39,7 @@ def spread_step(context: ClusterContext, after: Collection[str], requires: Colle
         await spread(context, report)
 
     deadline = STEADY_SECONDS + 2 * WORKLOADS_TIMEOUT
-    step = context.step(PHASE, "spread replicas", probe, apply, requires=frozenset(requires), deadline=deadline)
-    return replace(step, after=frozenset(after))
+    return context.step(Phase.SPREAD_REPLICAS, "spread replicas", probe, apply, deadline=deadline)
 
 
 async def note_failover(context: ClusterContext) -> None:

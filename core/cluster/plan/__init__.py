@@ -1,4 +1,4 @@
-"""The graph of a cluster's steps: its phases and their dependencies.
+"""The steps of one cluster; their order is in `core.environment.order`.
 
-Start at `graph`; each other module adds one part, and the desired state of daemons belongs in `core.cluster.daemons`.
+Start at `cluster_steps`; each other module has one part, and daemons' desired states belong in `core.cluster.daemons`.
 """

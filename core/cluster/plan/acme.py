@@ -18,15 +18,15 @@ from core.cluster.spec.layout import Node
 from core.cluster.waiting import api_problem
 from core.engine.step import Change, Report, Step
 from core.machines.ssh.connection import Connection
+from core.model.phases import Phase
 from core.model.schema.acme import Acme
 from core.support.errors import Unknown
 
-OBJECTS, AGENT = "acme", "acme-agent"
 _TITLE = "host names for ACME"
 
 
 def acme_steps(context: ClusterContext, hosts: Sequence[str]) -> list[Step]:
-    """The agents come after their objects, so that new machines know the home's certificates before they order."""
+    """The steps for the agents on the control planes and for their objects; none if the cluster never had agents."""
     acme, layout = context.blueprint.cluster.acme, context.blueprint.layout
     if acme:
         agents = [_agent_step(context, node, acme) for node in layout.control_planes]
@@ -35,15 +35,12 @@ def acme_steps(context: ClusterContext, hosts: Sequence[str]) -> list[Step]:
             _removal_step(context, node) for node in layout.control_planes if _leaf(context, node, "crt").exists()
         ]
     objects = _Objects(context, hosts)
-    requires = frozenset({context.id("addresses")})
-    return [context.step(OBJECTS, _TITLE, objects.probe, objects.apply, requires=requires), *agents] if agents else []
+    return [context.step(Phase.ACME_OBJECTS, _TITLE, objects.probe, objects.apply), *agents] if agents else []
 
 
 def _agent_step(context: ClusterContext, node: Node, acme: Acme) -> Step:
     state = partial(agent_state, context.blueprint, node, acme)
-    # The node comes first on a slow line or a small machine.
-    requires = frozenset({context.id(OBJECTS), context.id("control-plane", node), context.id("network", node)})
-    return context.state_step(AGENT, f"ACME agent on {node.name}", node, state, requires=requires, deadline=600)
+    return context.state_step(Phase.ACME_AGENT, f"ACME agent on {node.name}", node, state, deadline=600)
 
 
 def _removal_step(context: ClusterContext, node: Node) -> Step:
@@ -51,11 +48,8 @@ def _removal_step(context: ClusterContext, node: Node) -> Step:
         for suffix in ("key", "crt"):
             _leaf(context, node, suffix).unlink(missing_ok=True)
 
-    title, requires = (
-        f"remove the ACME agent from {node.name}",
-        frozenset({context.id(OBJECTS), context.id("ssh", node)}),
-    )
-    return context.state_step(AGENT, title, node, lambda: WITHOUT_AGENT, requires=requires, verify=forget)
+    title = f"remove the ACME agent from {node.name}"
+    return context.state_step(Phase.ACME_AGENT, title, node, lambda: WITHOUT_AGENT, verify=forget)
 
 
 def _leaf(context: ClusterContext, node: Node, suffix: str) -> Path:

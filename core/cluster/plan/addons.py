@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import partial
 
 from core.cluster.context import ClusterContext, single_change
@@ -22,6 +22,7 @@ from core.kube.client.api import Cluster
 from core.kube.objects.pod_progress import watching_pods
 from core.kube.rows.status_text import pod_ready, pod_summary
 from core.model.checks.addons import CLOUD_SERVICES, enabled_addons
+from core.model.phases import Phase
 from core.model.schema.declaration import Declaration
 from core.providers.cloud_services import ServesClusters
 from core.support.deadlines import Deadline
@@ -34,7 +35,7 @@ _SINGLETON_KINDS = ("CSIDriver", "CustomResourceDefinition")
 async def addon_steps(
     context: ClusterContext, declaration: Declaration, failures: AddonFailures | None = None
 ) -> list[Step]:
-    """A step for each add-on: an enabled one needs a ready node, a disabled one is removed once the API answers.
+    """A step for each add-on, which installs it if it is enabled, and else removes it.
 
     The steps note in `failures` which add-ons have failed.
 
@@ -79,17 +80,8 @@ class _Installation:
     login: CloudAccess | None = None
 
     def step(self) -> Step:
-        context, addon = self.context, self.addon
-        step = context.step(addon.name, addon.title, self.probe, self.apply, deadline=READY_TIMEOUT + 60)
-        if not self.enabled:
-            return replace(step, requires=frozenset({context.id("access")}))
-        # A new pod on a node that is about to be drained or changed would only have to move again.
-        phases = ("ready", "cloud") if self.login else ("ready",)
-        control_planes = [node for node in context.blueprint.layout.control_planes if context.is_reachable(node)]
-        after = frozenset(context.id(phase, node) for phase in phases for node in control_planes)
-        return replace(
-            step, requires=frozenset(context.id(phase, context.first_control_plane) for phase in phases), after=after
-        )
+        phase = Phase.named(self.addon.name)
+        return self.context.step(phase, self.addon.title, self.probe, self.apply, deadline=READY_TIMEOUT + 60)
 
     async def probe(self) -> Sequence[Change]:
         try:

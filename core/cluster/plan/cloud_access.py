@@ -15,6 +15,7 @@ from core.machines.difference import diff
 from core.machines.facts import gather
 from core.machines.observed import Facts
 from core.machines.state import DesiredState, Directory
+from core.model.phases import Phase
 from core.providers.cloud_services import (
     AUTHORITY,
     CLIENT_CERTIFICATE,
@@ -59,9 +60,8 @@ class CloudAccess:
 
     def steps(self) -> list[Step]:
         context = self._context
-        requires = frozenset({context.id("pki")})
-        login = context.step("cloud-login", "login to the cloud", self._probe, self._apply, requires=requires)
-        files = (self._files_step(node, login.id) for node in context.blueprint.layout.control_planes)
+        login = context.step(Phase.CLOUD_LOGIN, "login to the cloud", self._probe, self._apply)
+        files = (self._files_step(node) for node in context.blueprint.layout.control_planes)
         return [replace(login, advice=self._advice), *files]
 
     async def client(self) -> CloudClient:
@@ -114,7 +114,7 @@ class CloudAccess:
         unused = {AUTHORITY, CLIENT_CERTIFICATE, CLIENT_KEY} - {file.path for file in files}
         return DesiredState(directories=(Directory(FOLDER, 0o700),), files=files, absent=tuple(sorted(unused)))
 
-    def _files_step(self, node: Node, login: str) -> Step:
+    def _files_step(self, node: Node) -> Step:
         context, title = self._context, f"settings of the cloud on {node.name}"
 
         async def probe() -> Sequence[Change]:
@@ -129,5 +129,4 @@ class CloudAccess:
             desired, connection = await self._desired(), await context.connect(node)
             await apply_state(connection, desired, await gather(connection, desired), context.artifacts, report)
 
-        requires = frozenset({login, context.id("system", node)})
-        return context.step("cloud", title, probe, apply, node=node, requires=requires)
+        return context.step(Phase.CLOUD_CREDENTIALS, title, probe, apply, node=node)

@@ -1,4 +1,4 @@
-"""What control planes with extra roles add to a cluster's plan: steps that end these roles, and warnings."""
+"""The steps that end the extra roles of control planes, and the warnings about clusters that have such roles."""
 
 from __future__ import annotations
 
@@ -19,6 +19,7 @@ from core.cluster.updates.node_update import needs_drain
 from core.engine.step import Advice, Change, Report, Step
 from core.kube.client import paths
 from core.model.machine_settings import MachineSettings
+from core.model.phases import Phase
 from core.support.errors import Unknown
 
 _NO_API = "the Kubernetes API is unavailable while it restarts on {}, the only control plane; pods keep running"
@@ -27,19 +28,24 @@ _OUTAGES = {
     "unit kube-apiserver.service": _NO_API,
     "unit haproxy.service": "the published ports do not answer while HAProxy restarts on {}, the only gateway",
 }
-"""What the restart of a unit interrupts if there is no second one."""
+"""By unit, the warning about its restart in a cluster that has no second one."""
 
 
-def with_extra_roles(context: ClusterContext, steps: Sequence[Step], *, new: bool) -> list[Step]:
-    """Only machines and nodes know which roles they had, so every cluster that is not `new` asks them."""
+def handover_steps(context: ClusterContext) -> list[Step]:
+    """The steps that take the roles from the control planes that the document no longer gives them.
+
+    Only machines and Node objects know which roles they had, so every cluster that has run before gets these steps.
+    """
     roles = context.blueprint.cluster.extra_roles()
     endings = {"worker": former_workers_step, "gateway": former_gateways_step}
-    handovers = [ending(context) for role, ending in endings.items() if not new and role not in roles]
-    return [*(_with_warnings(context, step) for step in steps), *handovers, *_former_settings(context, handovers)]
+    handovers = [
+        ending(context) for role, ending in endings.items() if context.members is not None and role not in roles
+    ]
+    return [*handovers, *_former_settings(context)]
 
 
 async def observe_former_roles(context: ClusterContext) -> None:
-    """Find the roles that control planes have yet to hand over, of groups that have settings for their machines."""
+    """Find the roles that control planes have yet to hand over. Only roles with machine settings are looked for."""
     cluster, context.former_roles = context.blueprint.cluster, {}
     if cluster.workers.count and MachineSettings.of(cluster.workers):
         for node in former_workers(context, await context.listed("/api/v1/nodes")):
@@ -49,28 +55,28 @@ async def observe_former_roles(context: ClusterContext) -> None:
             context.former_roles.setdefault(node.name, []).append("gateway")
 
 
-def _former_settings(context: ClusterContext, handovers: Sequence[Step]) -> Iterator[Step]:
-    """Undo a role's settings last, on one machine after another: a mount among them may hold the volumes."""
-    before = frozenset(step.id for step in handovers)
+def _former_settings(context: ClusterContext) -> Iterator[Step]:
+    """The steps that undo the settings of the roles that control planes have handed over."""
     for node in map(context.blueprint.layout.node, () if context.as_installed else context.former_roles):
         for step in node_settings_steps(context, node):
-            step_id = context.id("former-settings", node)
-            yield replace(step, id=step_id, requires=before | {context.id("ready", node)})
-            before = frozenset({step_id})
+            yield replace(step, id=context.id(Phase.FORMER_SETTINGS, node), phase=Phase.FORMER_SETTINGS)
 
 
-def _with_warnings(context: ClusterContext, step: Step) -> Step:
+def with_size_warnings(context: ClusterContext, step: Step) -> Step:
+    """Any step of a cluster, with the warnings that follow from having few machines, or from changing their number."""
     layout = context.blueprint.layout
     first, *others = layout.control_planes
-    if step.id == context.id("addresses"):
+    if step.id == context.id(Phase.GATEWAY_ADDRESSES):
         return _announcing(step, partial(_moved_addresses, context))
-    resizing = context.id("delete", layout.leaving[-1]) if layout.leaving else context.id("create", first)
+    resizing = (
+        context.id(Phase.DELETE_MACHINE, layout.leaving[-1]) if layout.leaving else context.id(Phase.CREATE, first)
+    )
     if len(layout.nodes) == 1 and step.id == resizing:
         return _advising(step, partial(_only_machine, first))
-    if first.runs_pods and others and step.id == context.id("create", others[0]):
+    if first.runs_pods and others and step.id == context.id(Phase.CREATE, others[0]):
         return _advising(step, partial(_unspread, context))
     is_alone = first.extra_roles and not any(map(context.exists, others)) and step.target == first.name
-    if is_alone and step.phase in ("etcd", "control-plane", "gateway", "runtime", "kubelet"):
+    if is_alone and step.phase in (Phase.ETCD, Phase.CONTROL_PLANE, Phase.GATEWAY, Phase.RUNTIME, Phase.KUBELET):
         return _advising(step, partial(_outages, context, first, step))
     return step
 
@@ -83,7 +89,7 @@ def _advising(step: Step, advice: Advice) -> Step:
 
 
 def _announcing(step: Step, advice: Advice) -> Step:
-    """The step with advice that the run repeats, as it knows more by then."""
+    """The step with a warning in the plan, which the run repeats because it knows more by then."""
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         for text in await advice():
@@ -113,7 +119,7 @@ async def _outages(context: ClusterContext, node: Node, step: Step) -> list[str]
 
 
 async def _moved_addresses(context: ClusterContext) -> list[str]:
-    """The addresses before and after, if they differ and control planes are or were the gateways."""
+    """The warning that the published addresses change, if they do and control planes are or were the gateways."""
     layout = context.blueprint.layout
     live = await context.listed(paths.collection("v1", "configmaps", "kube-system"), f"metadata.name={GATEWAYS_NAME}")
     before: dict[str, str] = json.loads(live[0].get("data", {}).get("addresses", "{}")) if live else {}

@@ -6,7 +6,7 @@ import secrets
 import shlex
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
 from core.cluster.acme_records import cluster_records, copy_to_home, home_records
 from core.cluster.agent.gondolier_acme.lego import TIMEOUT
@@ -14,9 +14,9 @@ from core.cluster.agent.gondolier_acme.records import certificate_name
 from core.cluster.agent.gondolier_acme.settings import CONFIG_MAP
 from core.cluster.context import ClusterContext
 from core.cluster.health.host_certificates import Finding, observe_hosts
-from core.cluster.plan.acme import AGENT, OBJECTS
 from core.cluster.waiting import api_problem, wait_until_done
 from core.engine.step import Change, Report, Step
+from core.model.phases import Phase
 from core.model.schema.acme import Acme
 from core.support.deadlines import Deadline
 
@@ -24,19 +24,14 @@ _PATIENCE = TIMEOUT + 30
 _UNDER_WAY = ("Pending", "NoRoute", "Ordering")
 
 
-def host_certificates_step(context: ClusterContext, acme: Acme, hosts: Sequence[str], requires: Sequence[str]) -> Step:
-    """`requires` are the steps that publish the host names."""
-    waiting, needed = _Wait(context, acme, hosts), frozenset({context.id(OBJECTS), *requires})
-    step = context.step(
-        "host-certificates", "certificates of host names", waiting.probe, waiting.apply, requires=needed
-    )
-    agents = (context.id(AGENT, node) for node in context.blueprint.layout.control_planes if context.is_reachable(node))
-    return replace(step, after=frozenset(agents), deadline=_PATIENCE + 60)
+def host_certificates_step(context: ClusterContext, acme: Acme, hosts: Sequence[str]) -> Step:
+    waiting, title = _Wait(context, acme, hosts), "certificates of host names"
+    return context.step(Phase.HOST_CERTIFICATES, title, waiting.probe, waiting.apply, deadline=_PATIENCE + 60)
 
 
 @dataclass(slots=True)
 class _Wait:
-    """With its `request`, the agent tries again at once, as far as the authority's limits allow."""
+    """Probe and apply of the wait. A new `request` makes the agent try at once, within the authority's limits."""
 
     context: ClusterContext
     acme: Acme

@@ -1,9 +1,8 @@
-"""Puts the settings that a document declares for its nodes before their daemons."""
+"""The step that gives a node the settings of all its roles."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 
 from core.cluster.context import ClusterContext
 from core.cluster.spec.layout import Node
@@ -13,20 +12,11 @@ from core.model.schema.role import EXTRA_ROLES, Role
 from core.providers.settings_step import settings_steps
 
 
-def with_settings(context: ClusterContext, steps: Sequence[Step]) -> list[Step]:
-    """The runtime follows the settings, so that a drop-in with which it cannot start can be taken back."""
-    steps_by_id = {step.id: step for step in steps}
-    for node in context.blueprint.layout.nodes:
-        if node.name in context.keeping_settings:
-            continue
-        for step in node_settings_steps(context, node, context.former_roles.get(node.name, ())):
-            runtime = steps_by_id[context.id("runtime", node)]
-            steps_by_id |= {step.id: step, runtime.id: replace(runtime, requires=runtime.requires | {step.id})}
-    return list(steps_by_id.values())
-
-
 def node_settings_steps(context: ClusterContext, node: Node, former_roles: Sequence[Role] = ()) -> list[Step]:
-    """A node that only stays for now has no group any more, and keeps what it has."""
+    """The step for the settings of a node's roles, and of its `former_roles`, if it has any.
+
+    A node that is no longer declared gets no step, and keeps its settings.
+    """
     blueprint, quirks = context.blueprint, context.blueprint.quirks.get(node.name)
     if node.name in blueprint.layout.undeclared:
         return []

@@ -12,13 +12,13 @@ import json
 import time
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 from core.cluster.context import ClusterContext, single_change
 from core.cluster.daemons.etcd import DATA, etcd_state, etcdctl, initial_file, peer_url
 from core.cluster.encryption.snapshot_keys import required_keys
 from core.cluster.etcd.restore_request import (
-    KUBELETS_PHASE,
     PENDING,
     RESTORED,
     RESTORED_REVISION,
@@ -38,6 +38,7 @@ from core.machines.apply_state import apply_state
 from core.machines.facts import gather
 from core.machines.ssh.connection import Connection
 from core.machines.state import DesiredState
+from core.model.phases import Phase
 from core.support.backoff import Backoff
 from core.support.errors import Refusal, Trouble, Unknown, Unreachable
 
@@ -47,24 +48,16 @@ _WATCHERS = Change("restart", "daemons that have read the former state")
 """What is left of a restore that was interrupted after etcd had started."""
 
 
-def with_restore(context: ClusterContext, steps: Sequence[Step]) -> list[Step]:
-    """The steps of a cluster, with a pending restore before all that need etcd."""
-    restore = pending_restore(context)
-    if context.store.values.get(context.environment, context.name, ROLLING_BACK):
-        steps = [*steps, _rolled_back_step(context, [step.id for step in steps])]
-    if restore is None:
-        was_restored = context.store.values.get(context.environment, context.name, RESTORED)
-        return [*steps, former_nodes_step(context, [context.id("access")])] if was_restored else list(steps)
-    restore_step = _restore_step(context, context.blueprint.layout.node(restore.node), restore)
-    kubelets = _kubelets_step(context, [restore_step.id, context.id("access")])
-
-    def ordered(step: Step) -> Step:
-        if step.phase in ("etcd", "etcd-strays"):
-            return replace(step, requires=step.requires | {restore_step.id})
-        return replace(step, after=step.after | {kubelets.id}) if step.phase == "kubelet" else step
-
-    record = _record_step(context, restore, [restore_step.id])
-    return [restore_step, kubelets, *map(ordered, steps), record, former_nodes_step(context, [context.id("access")])]
+def restore_steps(context: ClusterContext) -> list[Step]:
+    """The steps of a pending restore, and those that clean up after a restore or a roll-back."""
+    stored = partial(context.store.values.get, context.environment, context.name)
+    steps, restore = [], pending_restore(context)
+    if restore is not None:
+        node = context.blueprint.layout.node(restore.node)
+        steps += [_restore_step(context, node, restore), _kubelets_step(context), _record_step(context, restore)]
+    if stored(ROLLING_BACK):
+        steps.append(_rolled_back_step(context))
+    return [*steps, former_nodes_step(context)] if restore or stored(RESTORED) else steps
 
 
 def _restore_step(context: ClusterContext, node: Node, restore: Restore) -> Step:
@@ -87,11 +80,8 @@ def _restore_step(context: ClusterContext, node: Node, restore: Restore) -> Step
             f"its old data is in {restore.old_data_directory}"
         )
 
-    requires = frozenset(context.id(phase, node) for phase in ("ssh", "system", "identity"))
     title = f"restore etcd on {node.name}"
-    return context.step(
-        "etcd-restore", title, probe, apply, node=node, requires=requires, deadline=2 * SNAPSHOT_TIMEOUT
-    )
+    return context.step(Phase.RESTORE_ETCD, title, probe, apply, node=node, deadline=2 * SNAPSHOT_TIMEOUT)
 
 
 async def _start_from_snapshot(context: ClusterContext, node: Node, restore: Restore, report: Report) -> None:
@@ -109,7 +99,7 @@ async def _start_from_snapshot(context: ClusterContext, node: Node, restore: Res
     await _wait_until_serving(context, node, restore)
 
 
-def _kubelets_step(context: ClusterContext, after: Sequence[str]) -> Step:
+def _kubelets_step(context: ClusterContext) -> Step:
     """Start all kubelets, even if earlier steps failed; after a kill, each node's own step does it."""
     started = False
 
@@ -121,10 +111,10 @@ def _kubelets_step(context: ClusterContext, after: Sequence[str]) -> Step:
         await _run_on_all(context, "systemctl start kubelet.service")
         started = True
 
-    return replace(context.step(KUBELETS_PHASE, "start the kubelets", probe, apply), after=frozenset(after))
+    return context.step(Phase.START_KUBELETS, "start the kubelets", probe, apply)
 
 
-def _record_step(context: ClusterContext, restore: Restore, requires: Sequence[str]) -> Step:
+def _record_step(context: ClusterContext, restore: Restore) -> Step:
     """Delete the request as soon as it is fulfilled, so that nothing restores again."""
 
     async def probe() -> Sequence[Change]:
@@ -136,10 +126,10 @@ def _record_step(context: ClusterContext, restore: Restore, requires: Sequence[s
         context.store.values.delete(context.environment, context.name, PENDING)
 
     title = "record that etcd is restored"
-    return context.step("etcd-restored", title, probe, apply, requires=frozenset(requires))
+    return context.step(Phase.RECORD_RESTORE, title, probe, apply)
 
 
-def _rolled_back_step(context: ClusterContext, requires: Sequence[str]) -> Step:
+def _rolled_back_step(context: ClusterContext) -> Step:
     """End the rollback once all machines have the old versions; newer ones then count as an upgrade again."""
     values, key = context.store.values, (context.environment, context.name, ROLLING_BACK)
 
@@ -149,7 +139,7 @@ def _rolled_back_step(context: ClusterContext, requires: Sequence[str]) -> Step:
     async def apply(changes: Sequence[Change], report: Report) -> None:
         values.delete(*key)
 
-    return context.step("rolled-back", "record that the upgrade is undone", probe, apply, requires=frozenset(requires))
+    return context.step(Phase.RECORD_ROLL_BACK, "record that the upgrade is undone", probe, apply)
 
 
 async def _is_restored(context: ClusterContext, node: Node, restore: Restore) -> bool:

@@ -27,6 +27,7 @@ from core.kube.client import paths
 from core.machines.ssh.connection import Connection
 from core.machines.state import DesiredState, combine
 from core.machines.steps import Verify
+from core.model.phases import Phase
 from core.model.ports.allocation import ACME_PORT
 from core.model.schema.secret import Credentials
 from core.support.backoff import Backoff
@@ -54,21 +55,21 @@ def _network_state(blueprint: Blueprint, node: Node) -> DesiredState:
     return without_unneeded_balancer(blueprint, node, network_of(blueprint).state(blueprint, node))
 
 
-_STATES: dict[str, tuple[str, Callable[[Blueprint, Node], DesiredState]]] = {
-    "system": ("prepare {}", _system_state),
-    "runtime": ("{runtime} on {}", runtime_state),
-    "balancer": ("API balancer on {}", balancer_state),
-    "network": ("pod network on {}", _network_state),
-    "control-plane": ("control plane on {}", control_plane_state),
-    "kubelet": ("kubelet and kube-proxy on {}", kubelet_state),
-    "gateway": ("HAProxy and its agent on {}", _gateway_state),
+NODE_STEP_SECONDS = 600
+
+_STATES: dict[Phase, tuple[str, Callable[[Blueprint, Node], DesiredState]]] = {
+    Phase.SYSTEM: ("prepare {}", _system_state),
+    Phase.RUNTIME: ("{runtime} on {}", runtime_state),
+    Phase.API_BALANCER: ("API balancer on {}", balancer_state),
+    Phase.POD_NETWORK: ("pod network on {}", _network_state),
+    Phase.CONTROL_PLANE: ("control plane on {}", control_plane_state),
+    Phase.KUBELET: ("kubelet and kube-proxy on {}", kubelet_state),
+    Phase.GATEWAY: ("HAProxy and its agent on {}", _gateway_state),
 }
 """Title and desired state of each phase that only brings a machine into a desired state."""
 
 
-def node_step(
-    context: ClusterContext, phase: str, node: Node, requires: Sequence[str], verify: Verify | None = None
-) -> Step:
+def node_step(context: ClusterContext, phase: Phase, node: Node, verify: Verify | None = None) -> Step:
     """The step of a phase that only brings a machine into a desired state."""
     title, state = _STATES[phase]
     blueprint = context.blueprint
@@ -76,16 +77,18 @@ def node_step(
         phase,
         title.format(node.name, runtime=blueprint.cluster.runtime),
         node,
-        lambda: state(blueprint if phase == "control-plane" else blueprint.of_node(node), node),
-        requires=frozenset(requires),
-        deadline=600,
+        lambda: state(blueprint if phase is Phase.CONTROL_PLANE else blueprint.of_node(node), node),
+        deadline=NODE_STEP_SECONDS,
         verify=verify or _VERIFICATIONS.get(phase),
     )
 
 
-def kubelet_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> Step:
-    """A kube-proxy that is switched off first removes its rules, which would go on sending traffic to former pods."""
-    step = node_step(context, "kubelet", node, requires)
+def kubelet_step(context: ClusterContext, node: Node) -> Step:
+    """The step for a node's kubelet and kube-proxy.
+
+    A kube-proxy that is switched off first removes its rules, which would go on sending traffic to former pods.
+    """
+    step = node_step(context, Phase.KUBELET, node)
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         connection = await context.connect(node)
@@ -96,7 +99,7 @@ def kubelet_step(context: ClusterContext, node: Node, requires: Sequence[str]) -
     return step if context.blueprint.cluster.kube_proxy else replace(step, title=f"kubelet on {node.name}", apply=apply)
 
 
-def network_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> Step:
+def network_step(context: ClusterContext, node: Node) -> Step:
     """Start the pod network on a machine once its node is registered in Kubernetes.
 
     Calico's controllers delete nodes from its datastore that Kubernetes does not know (kube-controllers,
@@ -106,12 +109,12 @@ def network_step(context: ClusterContext, node: Node, requires: Sequence[str]) -
     network = network_of(context.blueprint)
 
     async def daemons_up(connection: Connection, report: Report) -> None:
-        """A running process alone is not enough."""
+        """Wait until the network reports no problem; a running process alone is not enough."""
         pauses = Backoff()
         while network.daemons and await network.problem(context, node):
             await pauses.wait()
 
-    step = node_step(context, "network", node, requires, daemons_up)
+    step = node_step(context, Phase.POD_NETWORK, node, daemons_up)
 
     async def probe() -> Sequence[Change]:
         problem = await api_problem(context)
@@ -141,10 +144,10 @@ async def api_server_up(connection: Connection, report: Report) -> None:
 
 _OWN_READYZ = "/usr/local/bin/kubectl --kubeconfig=/etc/kubernetes/controller-manager.kubeconfig get --raw=/readyz"
 
-_VERIFICATIONS: dict[str, Verify] = {"control-plane": api_server_up}
+_VERIFICATIONS: dict[Phase, Verify] = {Phase.CONTROL_PLANE: api_server_up}
 
 
-def api_step(context: ClusterContext, requires: Sequence[str]) -> Step:
+def api_step(context: ClusterContext) -> Step:
     """Wait until the API server reports that it is ready."""
 
     async def probe() -> Sequence[Change]:
@@ -156,37 +159,34 @@ def api_step(context: ClusterContext, requires: Sequence[str]) -> Step:
         servers = ", ".join(map(context.blueprint.server_at, context.blueprint.layout.control_planes))
         report(f"the Kubernetes API is ready at {servers}")
 
-    return context.step("api", "wait for the Kubernetes API", probe, apply, requires=frozenset(requires), deadline=180)
+    return context.step(Phase.API_READY, "wait for the Kubernetes API", probe, apply, deadline=180)
 
 
-def access_step(context: ClusterContext, requires: Sequence[str]) -> Step:
+def access_step(context: ClusterContext) -> Step:
     def manifests() -> list[Manifest]:
         return [*access_objects(context.blueprint), *network_of(context.blueprint).access_objects(), *gateway_rbac()]
 
-    return objects_step(context, "access", "access rules", manifests, requires)
+    return objects_step(context, Phase.RBAC, "access rules", manifests)
 
 
 def gateway_addresses_step(context: ClusterContext) -> Step:
     """Publish the addresses that the gateways' agents assign to load balancers."""
-    created = [context.id("create", node) for node in context.blueprint.layout.of("gateway")]
 
     def manifests() -> list[Manifest]:
         cluster = context.blueprint.cluster
         default = cluster.gateways.load_balancers and not cluster.addons.octavia
         return [addresses_object(balancer_addresses(context.blueprint), default=default)]
 
-    return objects_step(
-        context, "addresses", "addresses for load balancers", manifests, [context.id("access"), *created]
-    )
+    return objects_step(context, Phase.GATEWAY_ADDRESSES, "addresses for load balancers", manifests)
 
 
-def dns_step(context: ClusterContext, requires: Sequence[str]) -> Step:
+def dns_step(context: ClusterContext) -> Step:
     node = context.first_control_plane
 
     def manifests() -> list[Manifest]:
         return dns_objects(context.blueprint, context.blueprint.nameservers(node))
 
-    step = objects_step(context, "dns", "cluster DNS", manifests, requires)
+    step = objects_step(context, Phase.DNS, "cluster DNS", manifests)
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         await step.apply(changes, report)
@@ -199,6 +199,6 @@ def dns_step(context: ClusterContext, requires: Sequence[str]) -> Step:
 _NAMESERVERS_FIX = "set `nameservers` in the document so that pods can resolve names outside the cluster"
 
 
-def registry_step(context: ClusterContext, credentials: Credentials, requires: Sequence[str]) -> Step:
+def registry_step(context: ClusterContext, credentials: Credentials) -> Step:
     """Give pods the credentials of the private registry."""
-    return objects_step(context, "registry", "registry credentials", lambda: registry_objects(credentials), requires)
+    return objects_step(context, Phase.REGISTRY_LOGIN, "registry credentials", lambda: registry_objects(credentials))

@@ -1,4 +1,4 @@
-"""The graph that upgrades or reboots the machines of a running cluster, batch by batch."""
+"""The steps that upgrade or reboot the machines of a running cluster, and their batches."""
 
 from __future__ import annotations
 
@@ -12,9 +12,10 @@ from core.cluster.nodes.redundancy import Absence
 from core.cluster.nodes.spreading import spread_step
 from core.cluster.spec.layout import Node
 from core.cluster.spec.membership import Member
+from core.cluster.spec.update_order import UpdateOrder
 from core.cluster.updates.draining import refuse_blocked_drains
-from core.cluster.updates.node_update import UPDATING, Turn, can_drain, is_ready, turn_step
-from core.cluster.updates.rolling import NodeState, UpdateOrder, batch_nodes, node_state
+from core.cluster.updates.node_update import UPDATING, UpdateStart, can_drain, is_ready, node_update_step
+from core.cluster.updates.rolling import NodeState, batch_nodes, node_state
 from core.cluster.updates.upkeep import ABSENT_SECONDS, MachineUpkeep, OrderedReboots
 from core.engine.step import Change, Report, Step
 from core.kube.client import paths
@@ -60,8 +61,11 @@ class ClusterUpkeep:
     def _has_begun(self, node: Node) -> bool:
         return node.name in self.live and UPDATING in self.live[node.name]["metadata"].get("annotations", {})
 
-    def _order(self) -> UpdateOrder:
-        """A node whose update has begun is first even if it is away, so that no other follows one that stays away."""
+    def order(self) -> UpdateOrder:
+        """The batches of the chosen nodes.
+
+        A node whose update has begun is first even if it is away, so that no other follows one that stays away.
+        """
         context, nodes = self.context, self.context.blueprint.layout.nodes
         states = {name: node_state(context, live) for name, live in self.live.items()}
         states.update({node.name: "changing" for node in nodes if self._has_begun(node)})
@@ -72,7 +76,10 @@ class ClusterUpkeep:
         return UpdateOrder.of([chosen for batch in order.batches if (chosen := [*filter(names.__contains__, batch)])])
 
     async def refuse_unsafe(self) -> None:
-        """Raises `Refusal` if a node cannot be spared or drained; for the others, a begun one must be back first."""
+        """Raises `Refusal` if a node cannot be spared or drained.
+
+        While a node's update is unfinished, only that node is checked: the others can be judged once it is back.
+        """
         begun = [node for node in self.chosen if self._has_begun(node)]
         answering = [node for node in begun or self.chosen if self.context.is_reachable(node)]
         for node in () if begun else self.chosen:
@@ -82,27 +89,21 @@ class ClusterUpkeep:
         await refuse_blocked_drains(replace(self, chosen=answering).steps())
 
     def steps(self) -> list[Step]:
-        """No node is drained until every machine that answers has downloaded its upgrades."""
-        context, order = self.context, self._order()
-        machines = [MachineUpkeep(context, node, self.ordered) for node in self.chosen]
-        preparing = {
-            machine.node: machine.preparing_steps(BOOT_SECONDS if self._has_begun(machine.node) else ABSENT_SECONDS)
-            for machine in machines
-        }
-        prepared = frozenset(steps[-1].id for node, steps in preparing.items() if context.is_reachable(node))
-        steps = [step for of_node in preparing.values() for step in of_node]
+        machines, steps = [MachineUpkeep(self.context, node, self.ordered) for node in self.chosen], list[Step]()
         for machine in machines:
-            behind = frozenset(f"{context.name}/{name}/ready" for name in order.previous_batch(machine.node.name))
-            of_node = self._node_steps(machine, preparing[machine.node][-1], prepared)
-            steps += [replace(step, behind=behind) for step in of_node]
-        return [*steps, spread_step(context, (), [step.id for step in steps])]
+            steps += machine.preparing_steps(BOOT_SECONDS if self._has_begun(machine.node) else ABSENT_SECONDS)
+        return [
+            *steps,
+            *(step for machine in machines for step in self._node_steps(machine)),
+            spread_step(self.context),
+        ]
 
-    def _node_steps(self, machine: MachineUpkeep, after: Step, prepared: frozenset[str]) -> list[Step]:
+    def _node_steps(self, machine: MachineUpkeep) -> list[Step]:
         context, node = self.context, machine.node
         absence = Absence(context, node, self.members)
 
         async def drains(_: Collection[Change] = ()) -> bool:
-            """The pods of a node that is not ready would never be reported as ended; it may recover before its turn."""
+            """Whether the node is ready now. The pods of one that is not would never be reported as ended."""
             live = await (await context.api()).get(paths.node(node.name))
             return live is not None and is_ready(live)
 
@@ -115,14 +116,12 @@ class ClusterUpkeep:
             for text in await advice():
                 report(text, "warning")
 
-        changing = machine.changing_steps(after, before_reboot, absence.wait_until_back)
-        turn = turn_step(context, node, changing, Turn(drains, absence.wait_until_spared, stops_pods=True))
-        ready = ready_step(context, node, [step.id for step in changing], relabels=False)
+        changing = machine.changing_steps(before_reboot, absence.wait_until_back)
+        update = node_update_step(
+            context, node, changing, UpdateStart(drains, absence.wait_until_spared, stops_pods=True)
+        )
+        ready = ready_step(context, node, relabels=False)
         if node.name not in self.live:
             # Only a deployment makes it a node.
             ready = replace(ready, probe=_nothing)
-        return [
-            replace(turn, requires=turn.requires | prepared, advice=advice),
-            *(replace(step, requires=step.requires | {turn.id}) for step in changing),
-            ready,
-        ]
+        return [replace(update, advice=advice), *changing, ready]

@@ -18,6 +18,7 @@ from core.kube.operations.drain import NodePods, check_losses, drain, evict_pods
 from core.kube.rows import PodRow, PodSpec, Selector
 from core.kube.rows.common import Metadata, Part
 from core.kube.rows.status_text import is_true
+from core.model.phases import Trait
 from core.support.errors import Refusal
 
 _FORCE_HINT = "set `updates.drain.force: true` for the cluster in its document"
@@ -202,7 +203,7 @@ def eviction_losses(context: ClusterContext, node: Node, node_pods: NodePods) ->
 
 async def refuse_blocked_drains(steps: Iterable[Step]) -> None:
     """Raises `Refusal` with every drain among these steps that is known to fail."""
-    probes = (step.probe() for step in steps if step.phase in ("turn", "drain", "former-workers"))
+    probes = (step.probe() for step in steps if Trait.DRAINS in step.phase.traits)
     # Whatever else a probe raises may pass, or is reported by the run.
     outcomes = await asyncio.gather(*probes, return_exceptions=True)
     if blocked := [outcome for outcome in outcomes if isinstance(outcome, BlockedDrain)]:

@@ -31,6 +31,7 @@ from core.kube.operations.availability import complete_workloads, wait_until_com
 from core.kube.operations.drain import uncordon
 from core.machines.facts import gather
 from core.machines.state import DesiredState
+from core.model.phases import Phase
 from core.support.decodable import decodable
 from core.support.errors import Trouble
 
@@ -73,7 +74,7 @@ def needs_drain(changes: Collection[Change]) -> bool:
 
 
 @dataclass(frozen=True, slots=True)
-class Turn:
+class UpdateStart:
     """How a node's update begins: whether its changes need a drain, and what comes before that.
 
     With `stops_pods`, pods that cannot be moved stop, which their disruption budgets must allow.
@@ -95,14 +96,11 @@ def begin_update_step(context: ClusterContext, node: Node, steps: Sequence[Step]
         if not context.as_installed:
             await _download(context, node)
 
-    return turn_step(context, node, steps, Turn(drains, download))
+    return node_update_step(context, node, steps, UpdateStart(drains, download))
 
 
-def turn_step(context: ClusterContext, node: Node, steps: Sequence[Step], turn: Turn) -> Step:
+def node_update_step(context: ClusterContext, node: Node, steps: Sequence[Step], start: UpdateStart) -> Step:
     """Mark the node, and drain it if need be, if one of these steps has something to change."""
-    step_ids = frozenset(step.id for step in steps)
-    requires = frozenset(need for step in steps for need in step.requires) - step_ids
-    after = frozenset(need for step in steps for need in step.after) - step_ids
 
     async def pending() -> list[Change]:
         changes_by_step = await asyncio.gather(*(step.probe() for step in steps))
@@ -110,37 +108,41 @@ def turn_step(context: ClusterContext, node: Node, steps: Sequence[Step], turn: 
 
     async def probe() -> Sequence[Change]:
         changes = await pending()
-        return await _preparations(context, node, turn, changes) if changes else []
+        return await _preparations(context, node, start, changes) if changes else []
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
-        await turn.prepare(report)
+        await start.prepare(report)
         if remaining := await pending():
-            await _begin(context, node, report, turn, remaining)
+            await _begin(context, node, report, start, remaining)
 
     async def losses() -> Sequence[Loss]:
-        is_drained = await turn.drains(await pending()) and await can_drain(context, node)
+        is_drained = await start.drains(await pending()) and await can_drain(context, node)
         return await drain_losses(context, node) if is_drained else []
 
     title, deadline = f"prepare {node.name} for its changes", drain_seconds(context) + 600
-    step = context.step("turn", title, probe, apply, node=node, requires=requires, deadline=deadline)
-    return replace(step, after=after, losses=losses if context.blueprint.cluster.updates.drain.force else None)
+    step = context.step(Phase.NODE_UPDATE, title, probe, apply, node=node, deadline=deadline)
+    return replace(step, losses=losses if context.blueprint.cluster.updates.drain.force else None)
 
 
-async def _preparations(context: ClusterContext, node: Node, turn: Turn, pending: Sequence[Change]) -> list[Change]:
+async def _preparations(
+    context: ClusterContext, node: Node, start: UpdateStart, pending: Sequence[Change]
+) -> list[Change]:
     live = await (await context.api()).get(paths.node(node.name))
     if live is None:
         return []
     changes = []
-    if await turn.drains(pending):
+    if await start.drains(pending):
         if await can_drain(context, node):
             changes = await drain_changes(context, node, live)
-        elif turn.stops_pods:
+        elif start.stops_pods:
             await refuse_disruption(context, node, live)
     return changes or ([] if _mark_of(live) else single_change("update", f"node {node.name}", "pods stay"))
 
 
-async def _begin(context: ClusterContext, node: Node, report: Report, turn: Turn, pending: Sequence[Change]) -> None:
-    api, wants_drain = await context.api(), await turn.drains(pending)
+async def _begin(
+    context: ClusterContext, node: Node, report: Report, start: UpdateStart, pending: Sequence[Change]
+) -> None:
+    api, wants_drain = await context.api(), await start.drains(pending)
     live = await api.get(paths.node(node.name))
     if live is None:
         return
@@ -149,7 +151,7 @@ async def _begin(context: ClusterContext, node: Node, report: Report, turn: Turn
         report(f"{node.name} is not drained, as no other node takes its pods; some may restart", "warning")
     previous_mark = _mark_of(live)
     cordoned = previous_mark.cordoned if previous_mark else not live["spec"].get("unschedulable", False)
-    loses_pods = drained or (wants_drain and turn.stops_pods)
+    loses_pods = drained or (wants_drain and start.stops_pods)
     moved = await complete_workloads(api, (await pods_to_move(context, node, live)).moved) if loses_pods else ()
     mark = UpdateMark(cordoned, tuple(dict.fromkeys((*(previous_mark.workloads if previous_mark else ()), *moved))))
     annotation = {UPDATING: msgspec.json.encode(mark).decode()}

@@ -2,46 +2,22 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
-from itertools import pairwise
-from types import MappingProxyType
+from dataclasses import replace
 from typing import Literal
 
 from core.cluster.context import ClusterContext
 from core.cluster.spec.layout import Node
+from core.cluster.spec.update_order import UpdateOrder
 from core.cluster.updates.node_update import UPDATING, begin_update_step, is_ready
 from core.engine.step import Step
 from core.kube.client.api import Object
-from core.providers.settings_step import SETTINGS
+from core.model.phases import Trait
 from core.support.shared_requests import SharedRequest
-
-RESTARTING = (SETTINGS, "runtime", "balancer", "kubelet", "network", "gateway")
-"""The phases that restart a node's daemons."""
 
 NodeState = Literal["serving", "changing", "away"]
 """A registered node is serving, changing (its update has begun), or away (not ready or unreachable)."""
-
-
-@dataclass(frozen=True, slots=True)
-class UpdateOrder:
-    """The names of the nodes that are updated batch by batch; all others are changed at once."""
-
-    batches: tuple[tuple[str, ...], ...] = ()
-    _positions: Mapping[str, int] = field(default_factory=lambda: MappingProxyType({}))
-
-    @classmethod
-    def of(cls, batches: Sequence[Sequence[str]]) -> UpdateOrder:
-        positions = {name: position for position, batch in enumerate(batches) for name in batch}
-        return cls(tuple(map(tuple, batches)), MappingProxyType(positions))
-
-    def __contains__(self, name: str) -> bool:
-        return name in self._positions
-
-    def previous_batch(self, name: str) -> tuple[str, ...]:
-        """The batch before the one with this node."""
-        position = self._positions[name]
-        return self.batches[position - 1] if position else ()
 
 
 def batch_nodes(nodes: Sequence[Node], states: Mapping[str, NodeState], max_unavailable: int) -> UpdateOrder:
@@ -89,37 +65,16 @@ def node_state(context: ClusterContext, live: Object) -> NodeState:
     return "serving" if is_ready(live) else "away"
 
 
-def order_updates(context: ClusterContext, order: UpdateOrder, steps: Sequence[Step]) -> list[Step]:
-    """The cluster's steps, with each ordered node's update begun before its daemons restart.
+def with_node_updates(context: ClusterContext, steps: Sequence[Step]) -> list[Step]:
+    """The cluster's steps, and for each node in service the step that begins its update.
 
-    An update ends with the node's `ready` step, which uncordons it. API servers are updated first, one at a time, as no
-    kubelet may be newer than any of them (kubernetes.io, version skew policy).
+    That step runs the probes of the steps that restart the node's daemons, so these share their requests with it.
     """
+    restarting: dict[str, list[Step]] = defaultdict(list)
     steps_by_id = {step.id: step for step in steps}
-    # The others already come after the first control plane.
-    control_planes = [node for node in context.blueprint.layout.control_planes if node.name in order]
-    control_planes.sort(key=lambda node: node != context.first_control_plane)
-    servers = [context.id("control-plane", node) for node in control_planes]
-    for previous, server in pairwise(servers):
-        steps_by_id[server] = replace(steps_by_id[server], behind=frozenset({previous}))
-    for node in context.blueprint.layout.nodes:
-        if node.name in order:
-            predecessors = [f"{context.name}/{name}/ready" for name in order.previous_batch(node.name)] or servers
-            steps_by_id |= {
-                step.id: step for step in _update_steps(context, node, steps_by_id, frozenset(predecessors))
-            }
-    return list(steps_by_id.values())
-
-
-def _update_steps(
-    context: ClusterContext, node: Node, steps_by_id: Mapping[str, Step], behind: frozenset[str]
-) -> Iterator[Step]:
-    restarting = [steps_by_id[name] for phase in RESTARTING if (name := context.id(phase, node)) in steps_by_id]
-    # The step that begins the update runs the same probes, so they share one request.
-    restarting = [replace(step, probe=SharedRequest(step.probe).answer) for step in restarting]
-    begin_update = replace(begin_update_step(context, node, restarting), behind=behind)
-    yield begin_update
-    for step in restarting:
-        yield replace(step, requires=step.requires | {begin_update.id}, behind=behind)
-    ready = steps_by_id[context.id("ready", node)]
-    yield replace(ready, requires=ready.requires | {step.id for step in restarting}, behind=behind)
+    for step in steps:
+        if Trait.RESTARTS in step.phase.traits and step.target in context.update_order:
+            steps_by_id[step.id] = replace(step, probe=SharedRequest(step.probe).answer)
+            restarting[step.target].append(steps_by_id[step.id])
+    nodes = (node for node in context.blueprint.layout.nodes if node.name in restarting)
+    return [*steps_by_id.values(), *(begin_update_step(context, node, restarting[node.name]) for node in nodes)]

@@ -1,9 +1,4 @@
-"""The first step of an upgrade: everything is downloaded, etcd is saved, and the new versions are recorded.
-
-No machine is changed before it has ended. The order after it is that of Kubernetes' version skew policy: etcd, API
-servers, controller managers and schedulers, and kubelets last, which must not be newer than any API server
-(https://kubernetes.io/releases/version-skew-policy/).
-"""
+"""The first step of an upgrade: everything is downloaded, etcd is saved, and the new versions are recorded."""
 
 from __future__ import annotations
 
@@ -21,9 +16,8 @@ from core.cluster.updates.removed_apis import removal_notes, removed_apis_in_use
 from core.cluster.waiting import wait_until_done
 from core.engine.step import Change, Report, Step
 from core.machines.facts import gather_host
+from core.model.phases import Phase
 from core.support.errors import Refusal, Transient
-
-PHASE = "upgrade"
 
 _ETCD_TIMEOUT = 120
 """Seconds for etcd to start on machines that have just booted."""
@@ -34,26 +28,8 @@ def is_upgrade(context: ClusterContext, installed: Mapping[str, str]) -> bool:
     return any(context.blueprint.versions.get(name, version) != version for name, version in installed.items())
 
 
-def with_upgrade(context: ClusterContext, installed: Mapping[str, str], steps: Sequence[Step]) -> list[Step]:
-    """The cluster's steps; if its machines get new versions, all changes of software come after the upgrade's step."""
-    if not is_upgrade(context, installed):
-        return list(steps)
-    upgrade = _upgrade_step(context, installed)
-    ssh = frozenset(step.id for step in steps if step.phase == "ssh")
-    return [replace(upgrade, after=ssh), *(_ordered(context, step, upgrade) for step in steps)]
-
-
-def _ordered(context: ClusterContext, step: Step, upgrade: Step) -> Step:
-    """A step in its place: software comes after the upgrade's step, and kubelets after all reachable API servers."""
-    if step.phase in ("runtime", "etcd"):
-        return replace(step, requires=step.requires | {upgrade.id})
-    if step.phase == "kubelet":
-        control_planes = [node for node in context.blueprint.layout.control_planes if context.is_reachable(node)]
-        return replace(step, behind=step.behind | {context.id("control-plane", node) for node in control_planes})
-    return step
-
-
-def _upgrade_step(context: ClusterContext, installed: Mapping[str, str]) -> Step:
+def upgrade_step(context: ClusterContext, installed: Mapping[str, str]) -> Step:
+    """The step that prepares an upgrade from the `installed` versions."""
     values, desired = context.store.values, dict(context.blueprint.versions)
 
     async def probe() -> Sequence[Change]:
@@ -79,7 +55,7 @@ def _upgrade_step(context: ClusterContext, installed: Mapping[str, str]) -> Step
     async def advice() -> Sequence[str]:
         return [*await removed_apis_in_use(context, installed), *removal_notes(context, installed)]
 
-    step = context.step(PHASE, f"prepare new versions for {context.name}", probe, apply, deadline=1800)
+    step = context.step(Phase.PREPARE_UPGRADE, f"prepare new versions for {context.name}", probe, apply, deadline=1800)
     return replace(step, advice=advice)
 
 

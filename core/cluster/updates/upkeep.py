@@ -10,6 +10,7 @@ from core.engine.step import Apply, Change, Probe, Report, Step
 from core.machines import operating_system as system
 from core.machines.facts import gather_host
 from core.machines.operating_system import APT_SECONDS, BOOT_SECONDS, Boot, Upgrades, abridged
+from core.model.phases import Phase
 from core.providers.machine_context import MachineContext, Node, single_change
 from core.support.errors import Trouble, Unreachable
 
@@ -20,10 +21,10 @@ ABSENT_SECONDS = 20.0
 """How long a machine is waited for that did not answer before, and is not known to be rebooting."""
 
 _PHASES = {
-    "ssh": ("reach {}", BOOT_SECONDS + 120),
-    "download": ("download upgrades to {}", APT_SECONDS + 60),
-    "packages": ("upgrade the packages of {}", APT_SECONDS + 60),
-    "reboot": ("reboot {}", 2 * BOOT_SECONDS),
+    Phase.SSH: ("reach {}", BOOT_SECONDS + 120),
+    Phase.DOWNLOAD_PACKAGES: ("download upgrades to {}", APT_SECONDS + 60),
+    Phase.UPGRADE_PACKAGES: ("upgrade the packages of {}", APT_SECONDS + 60),
+    Phase.REBOOT: ("reboot {}", 2 * BOOT_SECONDS),
 }
 """The title of each phase, and a deadline longer than its waits, whose own errors say more."""
 
@@ -71,29 +72,32 @@ class MachineUpkeep:
     _rebooted_from: str = field(default="", init=False)
 
     def preparing_steps(self, patience: float) -> list[Step]:
-        """What disturbs nothing: SSH answers within `patience` seconds, and the upgrades are downloaded."""
+        """The steps that disturb nothing: wait up to `patience` seconds for SSH, and download the upgrades."""
 
         async def wait(_: Sequence[Change], report: Report) -> None:
             await self._wait_for_ssh(patience, report)
 
-        reach = self._step("ssh", self._probe_ssh, wait)
-        return [reach] if self.ordered else [reach, self._step("download", self._probe_download, self._download, reach)]
+        reach = self._step(Phase.SSH, self._probe_ssh, wait)
+        return (
+            [reach]
+            if self.ordered
+            else [reach, self._step(Phase.DOWNLOAD_PACKAGES, self._probe_download, self._download)]
+        )
 
-    def changing_steps(self, after: Step, before_reboot: Wait, after_reboot: Wait) -> list[Step]:
-        """What disturbs the machine's work: the upgrade and the reboot."""
+    def changing_steps(self, before_reboot: Wait, after_reboot: Wait) -> list[Step]:
+        """The steps that disturb the machine's work: the upgrade and the reboot."""
 
         async def reboot(changes: Sequence[Change], report: Report) -> None:
             await before_reboot(report)
             await self._reboot(changes[0].after, report)
             await after_reboot(report)
 
-        upgrade = [] if self.ordered else [self._step("packages", self._probe_packages, self._upgrade, after)]
-        return [*upgrade, self._step("reboot", self._probe_reboot, reboot, after, *upgrade)]
+        upgrade = [] if self.ordered else [self._step(Phase.UPGRADE_PACKAGES, self._probe_packages, self._upgrade)]
+        return [*upgrade, self._step(Phase.REBOOT, self._probe_reboot, reboot)]
 
-    def _step(self, phase: str, probe: Probe, apply: Apply, *after: Step) -> Step:
+    def _step(self, phase: Phase, probe: Probe, apply: Apply) -> Step:
         title, deadline = _PHASES[phase]
-        title, requires = title.format(self.node.name), frozenset(step.id for step in after)
-        return self.context.step(phase, title, probe, apply, node=self.node, requires=requires, deadline=deadline)
+        return self.context.step(phase, title.format(self.node.name), probe, apply, node=self.node, deadline=deadline)
 
     async def _probe_ssh(self) -> Sequence[Change]:
         try:

@@ -13,21 +13,16 @@ from core.cluster.volumes.local import ROOTS, LocalVolume
 from core.cluster.waiting import api_problem
 from core.engine.step import Change, Loss, Report, Step
 from core.machines.directory_trees import TREE_TIMEOUT, find_trees
+from core.model.phases import Phase
 from core.support.errors import Refusal, Transient, Unreachable
-
-PHASE = "move-data"
 
 
 def evacuation_step(
-    context: ClusterContext,
-    node: Node,
-    requires: Sequence[str],
-    evict: moving.Evict | None,
-    also_replaced: Collection[str] = (),
+    context: ClusterContext, node: Node, evict: moving.Evict | None, also_replaced: Collection[str] = ()
 ) -> Step:
     """Move a machine's volumes; those of a dead one are lost. `also_replaced` machines receive none."""
     evacuation, title = Evacuation(context, node, also_replaced, evict), f"move the volumes of {node.name}"
-    step = context.step(PHASE, title, evacuation.probe, evacuation.apply, node=node, requires=frozenset(requires))
+    step = context.step(Phase.MOVE_VOLUMES, title, evacuation.probe, evacuation.apply, node=node)
     return replace(step, deadline=TREE_TIMEOUT, losses=evacuation.losses, removes=True)
 
 

@@ -10,19 +10,15 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field, replace
 
 from core.cluster.context import ClusterContext
-from core.cluster.etcd.restore_request import KUBELETS_PHASE
 from core.cluster.spec.layout import Node
 from core.cluster.volumes import moving
 from core.cluster.volumes.copies import Survey, survey_volumes
-from core.cluster.volumes.evacuation import PHASE as MOVE
 from core.cluster.volumes.local import PARKED, LocalVolume, local_volumes
 from core.cluster.volumes.placement import read_placement
 from core.engine.step import Change, Loss, Report, Step
 from core.machines.directory_trees import TREE_TIMEOUT
+from core.model.phases import Phase
 from core.support.errors import Trouble
-
-BIND, LOSE, UNPARK = "volumes", "lost-data", "unpark"
-_TITLES = {BIND: "bind volumes to their data", LOSE: "replace lost volumes", UNPARK: "move parked volumes"}
 
 _KUBELET_UNIT = "/etc/systemd/system/kubelet.service"
 _KUBELETS_MODE = 0o755
@@ -33,67 +29,25 @@ _KUBELETS_MODE = 0o755
 class DeploymentFacts:
     """What a cluster's volume steps need to know about the rest of the deployment.
 
-    `manifests` are the ids of the steps that apply raw objects, `waiting` of those that wait for pods with claims.
     `replaced` are machines that a plan assumes to be gone: the steps that replace them handle their volumes.
     """
 
-    manifests: Collection[str]
-    waiting: Collection[str]
     replaced: Collection[str]
     restoring: bool
 
 
-def with_cluster_volumes(context: ClusterContext, deployment: DeploymentFacts, steps: Sequence[Step]) -> list[Step]:
-    """The steps of a deployment, with those for the volumes of a cluster that has run before."""
-    layout, lost = context.blueprint.layout, _ReplaceLost(context, deployment)
-    volume_steps = [
-        _step(context, BIND, _Rebind(context, deployment), "access"),
-        replace(_step(context, LOSE, lost, BIND), losses=lost.losses),
-        _step(context, UNPARK, _Unpark(context), LOSE),
-    ]
-    guarded = {*_ids(context, "kubelet", _starting(context)), *_ids(context, "drain", layout.leaving)}
-    after = _order(context, deployment)
-    kubelets = _ids(context, "kubelet", layout.nodes)
-    steps = [lost.guarding(step) if step.id in kubelets else step for step in steps]
-    return [
-        replace(
-            step,
-            requires=step.requires | {context.id(LOSE)} if step.id in guarded else step.requires,
-            after=step.after.union(after.get(step.id, ())),
-        )
-        for step in (*steps, *volume_steps)
-    ]
+class VolumeSteps:
+    """The steps for the local volumes of a cluster that has run before; `guarding` wraps the step of a kubelet."""
 
+    def __init__(self, context: ClusterContext, deployment: DeploymentFacts) -> None:
+        self._context, lost = context, _ReplaceLost(context, deployment)
+        self.bind = self._step(Phase.BIND_VOLUMES, "bind volumes to their data", _Rebind(context, deployment))
+        self.lose = replace(self._step(Phase.LOST_VOLUMES, "replace lost volumes", lost), losses=lost.losses)
+        self.unpark = self._step(Phase.UNPARK_VOLUMES, "move parked volumes", _Unpark(context))
+        self.guarding = lost.guarding
 
-def _order(context: ClusterContext, deployment: DeploymentFacts) -> dict[str, list[str]]:
-    """For steps by id, those that they come after."""
-    layout = context.blueprint.layout
-    starting = _starting(context)
-    serving = [node for node in layout.nodes if context.is_reachable(node) or node in starting]
-    moves = _ids(context, MOVE, layout.leaving)
-    return {
-        context.id(BIND): _ids(context, "ssh", starting),
-        **{
-            kubelet: [context.id(LOSE)]
-            for kubelet in (context.id(KUBELETS_PHASE), *_ids(context, "kubelet", layout.nodes))
-        },
-        **dict.fromkeys(moves, _ids(context, "ready", [node for node in starting if node.runs_pods])),
-        context.id(UNPARK): [*_ids(context, "ready", serving), *moves, *deployment.manifests],
-        **{waiting: [context.id(UNPARK)] for waiting in (context.id("conditions"), *deployment.waiting)},
-    }
-
-
-def _starting(context: ClusterContext) -> list[Node]:
-    return [node for node in context.blueprint.layout.nodes if not context.exists(node)]
-
-
-def _ids(context: ClusterContext, phase: str, nodes: Sequence[Node]) -> list[str]:
-    return [context.id(phase, node) for node in nodes]
-
-
-def _step(context: ClusterContext, phase: str, handler: _Rebind | _ReplaceLost | _Unpark, before: str) -> Step:
-    requires = frozenset({context.id(before)})
-    return context.step(phase, _TITLES[phase], handler.probe, handler.apply, requires=requires, deadline=TREE_TIMEOUT)
+    def _step(self, phase: Phase, title: str, handler: _Rebind | _ReplaceLost | _Unpark) -> Step:
+        return self._context.step(phase, title, handler.probe, handler.apply, deadline=TREE_TIMEOUT)
 
 
 @dataclass(frozen=True, slots=True)

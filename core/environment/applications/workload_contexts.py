@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from core.cluster.context import ClusterContext
 from core.environment.access.existing_cluster import ExistingCluster
@@ -16,44 +16,11 @@ from core.workloads.pods.context import AddressTimeouts, WorkloadContext
 ADDRESS_TIMEOUTS = AddressTimeouts()
 
 
-@dataclass(frozen=True, slots=True)
-class Site:
-    """A cluster in which applications are deployed.
-
-    `cluster` is None for the provider's existing cluster, and `requires` are the steps that make it usable.
-    """
-
-    workloads: WorkloadContext
-    cluster: ClusterContext | None
-    requires: frozenset[str]
-
-
-def sites_of(context: EnvironmentContext) -> list[Site]:
-    """The provider's cluster, or the declared ones."""
+def workload_contexts(context: EnvironmentContext) -> list[WorkloadContext]:
+    """The context of the applications in the provider's cluster, or one for each declared cluster."""
     if context.existing is not None:
-        requires = frozenset({f"{context.name}/place", f"{context.name}/registry"})
-        return [Site(existing_workload_context(context, context.existing), None, requires)]
-    return [
-        Site(workload_context(context, cluster), cluster, _before_pods(cluster))
-        for cluster in context.clusters.values()
-    ]
-
-
-def _before_pods(cluster: ClusterContext) -> frozenset[str]:
-    """The steps that pods wait for: the control plane, the logins, the gateways, and the drains that move them."""
-    layout = cluster.blueprint.layout
-    # One control plane stands for all, as they are interchangeable. The last gateways are drained only after the
-    # control planes publish the pods, so pods must not wait for those drains.
-    first = cluster.first_control_plane
-    gateways = {cluster.id("gateway", node) for node in ((first,) if first.is_gateway else layout.of("gateway"))}
-    drained = {cluster.id("drain", node) for node in layout.leaving if not (first.is_gateway and node.is_gateway)}
-    registry = {cluster.id("registry")} if cluster.blueprint.cluster.registry.credentials else set()
-    if cluster.blueprint.cluster.registry.logins:
-        # Wait only for the machines that have answered: a new kubelet has the logins from its start, and a dead machine
-        # must not keep pods from the others.
-        registry |= {cluster.id("kubelet", node) for node in layout.nodes if node.name in cluster.boot_ids}
-    control_plane = cluster.id("control-plane", cluster.first_control_plane)
-    return frozenset({control_plane, cluster.id("access"), *gateways, *drained, *registry})
+        return [existing_workload_context(context, context.existing)]
+    return [workload_context(context, cluster) for cluster in context.clusters.values()]
 
 
 def workload_context(context: EnvironmentContext, cluster: ClusterContext) -> WorkloadContext:

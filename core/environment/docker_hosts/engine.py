@@ -11,9 +11,10 @@ from core.engine.step import Step
 from core.environment.host_context import HostContext
 from core.machines.state import DesiredState, Directory, File, Unit
 from core.model.machine_settings import MachineSettings
+from core.model.phases import Phase
 from core.model.schema.docker_host import DockerStandaloneHost
 from core.providers.base import MachineSpec
-from core.providers.http_proxy import APT_PROXY, behind_proxy, proxy_settings
+from core.providers.http_proxy import APT_PROXY, proxy_settings, proxy_steps
 from core.providers.machine_context import Node
 from core.providers.provisioning import create_step, ssh_step
 from core.providers.settings_step import settings_steps
@@ -41,35 +42,34 @@ def machine_steps(context: HostContext, spec: Callable[[Node], MachineSpec]) -> 
     proxy = proxy_settings(host.http_proxy, (host.container_cidr, *host.no_proxy))
     # The package starts the engine, so whether a restart is needed is known only after the installation.
     system = context.state_step(
-        "system",
+        Phase.SYSTEM,
         f"Docker's packages on {node.name}",
         node,
         lambda: DesiredState(packages=packages(context), absent=() if proxy else (APT_PROXY,)),
-        requires=frozenset({context.id("ssh", node)}),
         deadline=900,
     )
     record = context.quirks.settings_record if context.quirks else None
     settings = settings_steps(context, node, MachineSettings.of(host), record)
     engine = context.state_step(
-        "engine",
+        Phase.DOCKER_ENGINE,
         f"Docker on {node.name}",
         node,
         lambda: engine_state(host.registry, context.known_quirks, host.bridge_cidr, proxy),
-        requires=frozenset(step.id for step in (system, *settings)),
     )
     steps = [
         create_step(context, node, spec),
         ssh_step(context, node),
-        *behind_proxy(context, node, system, host.http_proxy, host.no_proxy),
+        *proxy_steps(context, node, host.http_proxy, host.no_proxy),
+        system,
         *settings,
         engine,
     ]
-    return [*steps, _liveness_step(context, engine)] if has_liveness(context.host) else steps
+    return [*steps, _liveness_step(context)] if has_liveness(context.host) else steps
 
 
-def _liveness_step(context: HostContext, engine: Step) -> Step:
+def _liveness_step(context: HostContext) -> Step:
     title = f"restart failing containers on {context.node.name}"
-    return context.state_step("liveness", title, context.node, liveness_state, requires=frozenset({engine.id}))
+    return context.state_step(Phase.LIVENESS_CHECKS, title, context.node, liveness_state)
 
 
 def has_liveness(host: DockerStandaloneHost) -> bool:

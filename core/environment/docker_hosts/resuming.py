@@ -10,6 +10,7 @@ from core.engine.step import Change, Report, Step
 from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts.steps import docker_context
 from core.environment.host_context import HostContext
+from core.model.phases import Phase
 from core.support.errors import Trouble
 from core.workloads.docker.labels import APPLICATION
 from core.workloads.docker.readiness import ReadyStep
@@ -18,7 +19,7 @@ _SECONDS = 600.0
 
 
 def resuming_step(context: EnvironmentContext, host: HostContext) -> tuple[Callable[[Step], Step], Step]:
-    """What makes a step note the running applications before it applies, and the step that waits for these."""
+    """A wrapper that makes a step note the running applications before it applies, and the step that waits for them."""
     docker, running = docker_context(context, host), set[str]()
 
     async def applications() -> set[str]:
@@ -49,4 +50,4 @@ def resuming_step(context: EnvironmentContext, host: HostContext) -> tuple[Calla
         report(f"{host.component} serves again")
 
     title = f"wait for the applications on {host.node.name}"
-    return noting, host.step("ready", title, probe, wait, node=host.node, deadline=_SECONDS)
+    return noting, host.step(Phase.HOST_READY, title, probe, wait, node=host.node, deadline=_SECONDS)

@@ -23,7 +23,7 @@ from core.environment.applications.variables import value_sources
 from core.environment.cloud_network import ports_steps, published_ports
 from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts.engine import machine_steps
-from core.environment.docker_hosts.volumes import with_host_volumes
+from core.environment.docker_hosts.volumes import host_volume_steps
 from core.environment.host_context import HostContext
 from core.environment.lost_volumes import lost_volumes_condition
 from core.model.ports.endpoint import GatewayAddress
@@ -31,7 +31,6 @@ from core.model.schema.container import ClaimVolume
 from core.model.schema.docker_host import DockerStandaloneHost
 from core.model.schema.scope import Scope
 from core.providers.machine_context import Node
-from core.providers.settings_step import SETTINGS
 from core.support.errors import Trouble
 from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.engine import Container, open_engine
@@ -40,37 +39,17 @@ from core.workloads.docker.steps import host_steps
 
 
 def all_host_steps(context: EnvironmentContext) -> list[Step]:
-    """The steps of every declared Docker host; the engines of hosts that serve are restarted one after another."""
-    steps: list[Step] = []
-    previous = frozenset[str]()
-    for host in context.hosts.values():
-        machine = machine_steps(host, partial(context.machine_spec, host.host))
-        container_steps = host_steps(docker_context(context, host), frozenset({machine[-1].id}))
-        steps_of_host = with_host_volumes(
-            context, host, [*machine, *container_steps, *_open_ports(context, host.host, container_steps)]
-        )
-        if _serves(host):
-            restarting = frozenset(step.id for step in steps_of_host if step.phase in _RESTARTING)
-            steps_of_host = [
-                replace(step, behind=previous) if step.id in restarting else step for step in steps_of_host
-            ]
-            previous = restarting
-        steps += steps_of_host
-    return steps
+    """The steps of every declared Docker host."""
+    return [step for host in context.hosts.values() for step in _steps_of_host(context, host)]
 
 
-_RESTARTING = (SETTINGS, "engine", "network")
-"""The phases that may restart a host's engine, the last one with its containers."""
-
-
-def _serves(host: HostContext) -> bool:
-    """Whether a host was deployed before, and answers."""
-    return host.quirks is not None and host.store.machines.get(host.environment, host.node.name) is not None
-
-
-def _open_ports(context: EnvironmentContext, host: DockerStandaloneHost, container_steps: Sequence[Step]) -> list[Step]:
-    prerequisites = [step.id for step in container_steps if step.phase in ("removed", "endpoints")]
-    return ports_steps(context, host.name, lambda: published_ports(context, [host.name]), prerequisites)
+def _steps_of_host(context: EnvironmentContext, host: HostContext) -> list[Step]:
+    return [
+        *host_volume_steps(context, host),
+        *machine_steps(host, partial(context.machine_spec, host.host)),
+        *host_steps(docker_context(context, host)),
+        *ports_steps(context, host.component, lambda: published_ports(context, [host.component])),
+    ]
 
 
 def docker_context(context: EnvironmentContext, host: HostContext) -> DockerHostContext:
@@ -132,7 +111,7 @@ def _applications(host: DockerStandaloneHost, containers: Sequence[Container]) -
 
 
 def _impact(context: HostContext) -> Impact:
-    """Nothing takes over from a Docker host."""
+    """The impact of the machine's death: all of the host's applications, data and addresses, as nothing takes over."""
     applications, machine = context.host.applications, context.machines[context.node.name]
     volumes = (volume for application in applications for volume in application.volumes.values())
     data = {f"volume {volume.claim}" for volume in volumes if isinstance(volume, ClaimVolume)}

@@ -22,7 +22,7 @@ KINDS: Mapping[str, Kind[Any]] = {
     "HelmRelease": ReleaseKind(),
     "KubernetesPod": PodKind(),
 }
-"""By the field `kind`; the steps of one may wait for those of the kinds before it."""
+"""The kinds by the document's field `kind`, in the order in which a plan lists their steps."""
 
-TEMPLATED = frozenset(phase for kind in KINDS.values() for phase in kind.templated)
-"""The phases whose output is only for those who may read every secret."""
+TEMPLATED = frozenset(phase.stored for kind in KINDS.values() for phase in kind.templated)
+"""The stored names of the phases whose output is only for those who may read every secret."""

@@ -15,27 +15,25 @@ from core.cluster.health.host_certificates import host_certificate_conditions
 from core.cluster.health.impact import impact_of
 from core.cluster.health.topology import INGRESS, has_ingress_class, read_topology
 from core.engine.step import Step
-from core.environment.applications.workload_contexts import Site
 from core.environment.context import EnvironmentContext
 from core.environment.kinds.addon_conditions import addon_conditions
 from core.environment.kinds.probing import with_reboots
 from core.environment.restricted_deployment import Restriction
 from core.model.schema.cluster import KubernetesCluster
 from core.support.errors import Refusal, Trouble, Unknown
+from core.workloads.pods.context import WorkloadContext
 
 
 class ClusterKind:
     templated = ()
 
-    async def with_steps(self, context: EnvironmentContext, sites: Sequence[Site], steps: list[Step]) -> list[Step]:
+    async def steps(self, context: EnvironmentContext, workloads: Sequence[WorkloadContext]) -> list[Step]:
         from core.environment.steps.clusters import steps_of_cluster
 
-        return steps + [
-            step for cluster in context.clusters.values() for step in await steps_of_cluster(context, cluster)
-        ]
+        return [step for cluster in context.clusters.values() for step in await steps_of_cluster(context, cluster)]
 
     def restriction(self, context: EnvironmentContext) -> Restriction:
-        """None: machines are what these runs are for, and `AsInstalled` says what they keep."""
+        """No restriction: these runs are meant to change machines, and `AsInstalled` says what they keep."""
         return Restriction()
 
     def status(self, component: KubernetesCluster, condition: ConditionStatus) -> ComponentStatus:
@@ -49,7 +47,7 @@ class ClusterKind:
 
 
 async def _with_recovery_advice(context: ClusterContext, missing: ConditionStatus) -> ConditionStatus:
-    """No deployment brings back a control plane that was lost with etcd's quorum."""
+    """The condition, with the way to recover if etcd's quorum is lost; no deployment brings that back."""
     if context.store.values.get(context.environment, context.name, ETCD_STARTED):
         try:
             async with asyncio.timeout(CHECK_TIMEOUT):
@@ -78,7 +76,7 @@ async def _probe_cluster(context: ClusterContext) -> ComponentStatus:
 
 
 async def _with_impacts(context: ClusterContext, status: ComponentStatus) -> ComponentStatus:
-    """The impacts stay unknown if the API fails, which the conditions report."""
+    """The status with what each node's death would take; unchanged if the API fails, which the conditions report."""
     working = [context.blueprint.layout.node(node.name) for node in status.nodes if node.ready]
     voters = {member.name: member.healthy for member in status.etcd.members if not member.learner}
     try:

@@ -7,20 +7,30 @@ from collections.abc import Sequence
 from core.api.status import ComponentStatus, ConditionStatus
 from core.engine.step import Change, Step
 from core.environment.applications.variables import VariableChanges
-from core.environment.applications.workload_contexts import Site
 from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts.steps import all_host_steps, host_status, probe_host
 from core.environment.kinds.probing import with_reboots
 from core.environment.restricted_deployment import Restriction
+from core.model.phases import Phase
 from core.model.schema.docker_host import DockerStandaloneHost
-from core.providers.settings_step import SETTINGS
+from core.workloads.pods.context import WorkloadContext
+
+_CHANGING = (
+    Phase.SETTINGS,
+    Phase.REMOVE_CONTAINERS,
+    Phase.DOCKER_NETWORK,
+    Phase.CONTAINER_IMAGE,
+    Phase.START_HOOK,
+    Phase.CONTAINER,
+    Phase.FINISH_HOOK,
+)
 
 
 class DockerHostKind:
     templated = ()
 
-    async def with_steps(self, context: EnvironmentContext, sites: Sequence[Site], steps: list[Step]) -> list[Step]:
-        return [*steps, *all_host_steps(context)]
+    async def steps(self, context: EnvironmentContext, workloads: Sequence[WorkloadContext]) -> list[Step]:
+        return all_host_steps(context)
 
     def restriction(self, context: EnvironmentContext) -> Restriction:
         """A new machine gets its containers; so does any in a restore, because no snapshot has them."""
@@ -29,14 +39,14 @@ class DockerHostKind:
         variables = VariableChanges(context, context.environment.hosts())
 
         def is_needed(step: Step, changes: Sequence[Change]) -> bool:
-            if step.phase == SETTINGS:
+            if step.phase is Phase.SETTINGS:
                 facts = context.facts.get(step.target)
                 return step.component in new or (is_restore and not (facts and facts.hosts))
-            is_missing = step.phase != "removed" and all(change.action in ("create", "run") for change in changes)
+            is_creation = all(change.action in ("create", "run") for change in changes)
+            is_missing = step.phase is not Phase.REMOVE_CONTAINERS and is_creation
             return step.component in new or (is_restore and is_missing) or variables.have_changed(step)
 
-        changing = (SETTINGS, "removed", "network", "image", "started", "container", "finished")
-        return Restriction(changing, ("ready",), is_needed)
+        return Restriction(_CHANGING, (Phase.APPLICATION_READY,), is_needed)
 
     def status(self, component: DockerStandaloneHost, condition: ConditionStatus) -> ComponentStatus:
         return host_status(component, (condition,))

@@ -8,14 +8,15 @@ from functools import partial
 
 from core.api.status import ComponentStatus, ConditionStatus
 from core.engine.step import Step
-from core.environment.applications.workload_contexts import Site
 from core.environment.context import EnvironmentContext
 from core.environment.kinds.probing import probe_in_cluster
 from core.environment.restricted_deployment import Restriction
 from core.kube.client.api import Cluster, Object
+from core.model.phases import Phase
 from core.model.schema.manifest import KubernetesManifest
 from core.workloads.manifests.live import find_live
 from core.workloads.manifests.objects import DesiredObject, desired_objects, differs
+from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import labels_of
 from core.workloads.releases.readiness import applications_of, unready
 from core.workloads.tenant import OwnershipCheck, Tenant
@@ -24,13 +25,13 @@ from core.workloads.tenant import OwnershipCheck, Tenant
 class ManifestKind:
     templated = ()
 
-    async def with_steps(self, context: EnvironmentContext, sites: Sequence[Site], steps: list[Step]) -> list[Step]:
+    async def steps(self, context: EnvironmentContext, workloads: Sequence[WorkloadContext]) -> list[Step]:
         from core.environment.steps.releases import raw_object_steps
 
-        return steps + [step for site in sites for step in raw_object_steps(context, site.workloads, site.requires)]
+        return [step for of_cluster in workloads for step in raw_object_steps(context, of_cluster)]
 
     def restriction(self, context: EnvironmentContext) -> Restriction:
-        return Restriction(changing=("remove", "apply"))
+        return Restriction(changing=(Phase.REMOVE_OBJECTS, Phase.MANIFESTS))
 
     def status(self, component: KubernetesManifest, condition: ConditionStatus) -> ComponentStatus:
         return manifest_status(component, condition)

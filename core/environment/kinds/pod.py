@@ -10,7 +10,6 @@ from core.catalogue import with_known_replicas
 from core.cluster.context import ClusterContext
 from core.engine.step import Change, Step
 from core.environment.applications.variables import VariableChanges
-from core.environment.applications.workload_contexts import Site
 from core.environment.context import EnvironmentContext
 from core.environment.kinds.probing import probe_in_cluster
 from core.environment.restricted_deployment import Restriction
@@ -18,24 +17,42 @@ from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.rows import PodRow
 from core.kube.rows.status_text import age_seconds, pod_ready, pod_summary, seconds_since
+from core.model.phases import Phase
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.scope import Scope
+from core.workloads.pods.context import WorkloadContext
 from core.workloads.tenant import Tenant
 
 _BUDGET = "PodDisruptionBudget"
+
+_CHANGING = (
+    Phase.REMOVE_PODS,
+    Phase.SERVICES,
+    Phase.PUBLISH,
+    Phase.CLAIMS,
+    Phase.SECRETS_AND_FILES,
+    Phase.POLICIES,
+    Phase.START_HOOK,
+    Phase.WORKLOAD,
+    Phase.FINISH_HOOK,
+)
+_WAITING = (Phase.APPLICATION_READY, Phase.INGRESS_ADDRESSES, Phase.EXTERNAL_ADDRESSES, Phase.SERVED_BY_GATEWAYS)
 
 
 class PodKind:
     templated = ()
 
-    async def with_steps(self, context: EnvironmentContext, sites: Sequence[Site], steps: list[Step]) -> list[Step]:
+    async def steps(self, context: EnvironmentContext, workloads: Sequence[WorkloadContext]) -> list[Step]:
         from core.environment.steps.pods import steps_of_pods
 
-        return steps + [step for site in sites for step in steps_of_pods(context, site)]
+        return [step for of_cluster in workloads for step in steps_of_pods(context, of_cluster)]
 
     def restriction(self, context: EnvironmentContext) -> Restriction:
-        """Nothing else brings a bare pod back from a machine that has left, and a budget needs a second worker."""
-        bare = {f"{pod.name}/workload" for pod in context.environment.pods() if pod.effective_workload == "Pod"}
+        """Other runs change a pod only where their own work needs it.
+
+        They bring back a bare pod whose machine has left, update changed variables, and fit budgets to the workers.
+        """
+        bare = {pod.name for pod in context.environment.pods() if pod.effective_workload == "Pod"}
         growing = {name for name, cluster in context.clusters.items() if _gets_worker(cluster)}
         may_get_budget = {pod.name for pod in context.environment.pods() if pod.cluster in growing}
         variables = VariableChanges(context, context.environment.pods())
@@ -46,20 +63,13 @@ class PodKind:
             is_budget = all(
                 change.subject == f"{_BUDGET} {step.component}" and change.action in actions for change in changes
             )
-            return (step.id in bare and has_ended) or is_budget or variables.have_changed(step)
+            return (
+                (step.phase is Phase.WORKLOAD and step.component in bare and has_ended)
+                or is_budget
+                or variables.have_changed(step)
+            )
 
-        changing = (
-            "remove",
-            "services",
-            "publish",
-            "claims",
-            "settings",
-            "policies",
-            "started",
-            "workload",
-            "finished",
-        )
-        return Restriction(changing, ("ready", "addresses", "published"), is_needed)
+        return Restriction(_CHANGING, _WAITING, is_needed)
 
     def status(self, component: KubernetesPod, condition: ConditionStatus) -> ComponentStatus:
         return _pod_status(with_known_replicas(component), (condition,), ())

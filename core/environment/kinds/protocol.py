@@ -7,9 +7,10 @@ from typing import Protocol, TypeVar
 
 from core.api.status import ComponentStatus, ConditionStatus
 from core.engine.step import Step
-from core.environment.applications.workload_contexts import Site
 from core.environment.context import EnvironmentContext
 from core.environment.restricted_deployment import Restriction
+from core.model.phases import Phase
+from core.workloads.pods.context import WorkloadContext
 
 Declared_contra = TypeVar("Declared_contra", contravariant=True)
 
@@ -18,19 +19,19 @@ class Kind(Protocol[Declared_contra]):
     """A kind of component; `tests/simulator/kinds` holds each one to the rules."""
 
     @property
-    def templated(self) -> Collection[str]:
-        """The phases in which others' templates get secrets, so that hiding by name, form and value is not enough."""
+    def templated(self) -> Collection[Phase]:
+        """The phases that pass secrets to third parties' templates, whose output cannot be reliably redacted."""
         ...
 
-    async def with_steps(self, context: EnvironmentContext, sites: Sequence[Site], steps: list[Step]) -> list[Step]:
-        """The steps so far, with those that deploy this kind's components and remove the undeclared ones.
+    async def steps(self, context: EnvironmentContext, workloads: Sequence[WorkloadContext]) -> list[Step]:
+        """The steps that deploy this kind's components and remove the undeclared ones; `workloads` are by cluster.
 
         A step that can lose data has `losses`, and one that makes a port reachable records its endpoints.
         """
         ...
 
     def restriction(self, context: EnvironmentContext) -> Restriction:
-        """What its steps may do in a run that is no deployment; asked before the run changes anything."""
+        """The limits on its steps in a run that is no deployment; asked before the run changes anything."""
         ...
 
     def status(self, component: Declared_contra, condition: ConditionStatus) -> ComponentStatus:

@@ -8,31 +8,30 @@ from functools import partial
 
 from core.api.status import ComponentStatus, ConditionStatus
 from core.engine.step import Step
-from core.environment.applications.workload_contexts import Site
 from core.environment.context import EnvironmentContext
 from core.environment.kinds.probing import probe_in_cluster
 from core.environment.restricted_deployment import Restriction
 from core.kube.client.api import Cluster
+from core.model.phases import Phase
 from core.model.schema.release import HelmRelease
 from core.workloads.manifests.live import find_live
+from core.workloads.pods.context import WorkloadContext
 from core.workloads.releases.installed import DESCRIPTION, Installed, find_installed, release_ref
 from core.workloads.releases.readiness import applications_of, unready, workloads_of
 from core.workloads.tenant import Tenant
 
 
 class ReleaseKind:
-    templated = ("release",)
+    templated = (Phase.RELEASE,)
 
-    async def with_steps(self, context: EnvironmentContext, sites: Sequence[Site], steps: list[Step]) -> list[Step]:
-        from core.environment.steps.releases import with_release_steps
+    async def steps(self, context: EnvironmentContext, workloads: Sequence[WorkloadContext]) -> list[Step]:
+        from core.environment.steps.releases import steps_of_releases
 
-        for site in sites:
-            steps = with_release_steps(context, site.workloads, steps)
-        return steps
+        return [step for of_cluster in workloads for step in steps_of_releases(context, of_cluster)]
 
     def restriction(self, context: EnvironmentContext) -> Restriction:
-        """Helm never runs: whatever its plan shows, it runs hooks and may generate new passwords."""
-        return Restriction(changing=("release",), waiting=("release-ready",))
+        """Only a deployment calls Helm, which runs hooks and may generate new passwords whatever its plan shows."""
+        return Restriction(changing=(Phase.RELEASE,), waiting=(Phase.RELEASE_READY,))
 
     def status(self, component: HelmRelease, condition: ConditionStatus) -> ComponentStatus:
         return release_status(component, condition)

@@ -1,4 +1,4 @@
-"""The graph of an environment's steps: its clusters, Docker hosts and pods, and the removal of what left the document.
+"""The steps of an environment's runs, and the checks before them.
 
-Start at `graph`; the steps within one cluster belong in `core.cluster.plan`.
+Start at `graph`; their order is in `core.environment.order`, and the steps within one cluster in `core.cluster.plan`.
 """

@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from core.engine.step import Change, Report, Step
+from core.engine.step import Change, Report, Step, component_step
 from core.environment.access.existing_cluster import ExistingCluster
 from core.environment.applications.workload_contexts import existing_workload_context
 from core.environment.context import EnvironmentContext
 from core.environment.plan.pull_secret import pull_secret_step
 from core.environment.steps.releases import raw_object_steps
 from core.kube.client.api import Object
+from core.model.phases import Phase
 from core.workloads.manifests.foreign_objects import reasons_to_keep
 from core.workloads.manifests.live import find_live, remove
 from core.workloads.object_reference import ObjectRef
@@ -26,22 +27,25 @@ def removal_steps(context: EnvironmentContext, existing: ExistingCluster) -> lis
     workloads = existing_workload_context(context, existing)
     nothing = workloads.declaration.model_copy(update={"components": ()})
     workloads = replace(workloads, sources=replace(workloads.sources, declaration=nothing))
-    pods = pod_steps(workloads)
-    raw = raw_object_steps(context, workloads, frozenset({pods[-1].id}))
     claims = ClaimRemoval(workloads)
-    name, before = context.name, frozenset({raw[-1].id})
-    title = "remove volume claims"
-    last = Step(
-        f"{name}/claims/removed", name, name, "remove", title, claims.probe, claims.apply, before, losses=claims.losses
-    )
-    logins = replace(pull_secret_step(name, existing, (), last), phase="remove")
-    return [*pods, *raw, last, logins, _namespace_removal(context, existing, frozenset({logins.id}))]
+    claims_step = component_step(context.name, Phase.REMOVE_CLAIMS, "remove volume claims", claims.probe, claims.apply)
+    return [
+        *pod_steps(workloads),
+        *raw_object_steps(context, workloads),
+        replace(claims_step, losses=claims.losses),
+        replace(pull_secret_step(context.name, existing, ()), phase=Phase.REMOVE_PULL_SECRET),
+        _namespace_removal(context, existing),
+    ]
 
 
-def namespace_steps(context: EnvironmentContext, existing: ExistingCluster) -> list[Step]:
-    """What applications need before them: the namespace and its pull secret."""
-    namespace = _namespace_step(context, existing)
-    return [namespace, pull_secret_step(context.name, existing, existing.provider.registry_logins, namespace)]
+def namespace_steps(context: EnvironmentContext) -> list[Step]:
+    """The steps for the namespace and its pull secret; none unless the environment is in an existing cluster."""
+    if (existing := context.existing) is None:
+        return []
+    return [
+        _namespace_step(context, existing),
+        pull_secret_step(context.name, existing, existing.provider.registry_logins),
+    ]
 
 
 def _namespace_step(context: EnvironmentContext, existing: ExistingCluster) -> Step:
@@ -68,10 +72,10 @@ def _namespace_step(context: EnvironmentContext, existing: ExistingCluster) -> S
         existing.record(opened.identity)
         await existing.close()
 
-    return Step(f"{name}/place", name, name, "place", f"namespace {existing.namespace}", probe, apply)
+    return component_step(name, Phase.NAMESPACE, f"namespace {existing.namespace}", probe, apply)
 
 
-def _namespace_removal(context: EnvironmentContext, existing: ExistingCluster, requires: frozenset[str]) -> Step:
+def _namespace_removal(context: EnvironmentContext, existing: ExistingCluster) -> Step:
     """Remove the namespace if the environment created it, and others have nothing in it."""
     name, tenant = context.name, existing.tenant
     namespace = ObjectRef("v1", "Namespace", SOLE_TENANT.namespace, tenant.namespace)
@@ -92,4 +96,4 @@ def _namespace_removal(context: EnvironmentContext, existing: ExistingCluster, r
         await remove(await existing.api(), is_owned, await removable(), report)
 
     title = f"remove namespace {tenant.namespace}"
-    return Step(f"{name}/namespace/removed", name, name, "remove", title, probe, apply, requires)
+    return component_step(name, Phase.REMOVE_NAMESPACE, title, probe, apply)

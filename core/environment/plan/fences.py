@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from functools import partial
 
 from core.cluster.context import ClusterContext, single_change
@@ -14,66 +14,33 @@ from core.environment.access.addresses import host_connection_name
 from core.environment.context import EnvironmentContext
 from core.machines.facts import gather_host
 from core.machines.observed import HostFacts
+from core.model.phases import Phase
 from core.support.deadlines import Deadline
 from core.support.errors import Trouble
 
-PHASES = RETURNED, FENCE, NEW_FENCE, FORGET = "returned-hosts", "fence", "new-fence", "former-fences"
 _PATIENCE = 5.0
 
 
-def with_fences(context: EnvironmentContext, steps: Sequence[Step]) -> list[Step]:
-    """The fences are right before a new machine joins; a cluster that has none gets no steps."""
-    by_id = {step.id: step for step in steps}
+def fence_steps(context: EnvironmentContext) -> Iterator[Step]:
+    """The steps of the clusters that have fenced hosts, or get one in this run."""
     for cluster in context.clusters.values():
         if fenced_hosts(context.store, context.name, cluster.name) is not None:
-            by_id |= {step.id: step for step in _fence_steps(context, cluster, by_id)}
-        if context.cloud.keeps_machines:
-            by_id |= {step.id: step for step in _after_releases(cluster, by_id)}
-    return list(by_id.values())
+            returned, title = _Returned(context, cluster), "clean up hosts that have come back"
+            yield cluster.step(Phase.RETURNED_HOSTS, title, returned.probe, returned.apply, deadline=600)
+            yield from _on_every_node(cluster, Phase.FENCE, "fence")
+            yield _forget_step(cluster)
+        if context.cloud.keeps_machines and not all(map(cluster.exists, cluster.blueprint.layout.leaving)):
+            yield from _on_every_node(cluster, Phase.NEW_FENCE, "new fence")
 
 
-def _fence_steps(context: EnvironmentContext, cluster: ClusterContext, steps: dict[str, Step]) -> list[Step]:
-    nodes, returned = cluster.blueprint.layout.nodes, _Returned(context, cluster)
-    new = [node for node in nodes if not cluster.exists(node)]
-    first = cluster.step(RETURNED, "clean up hosts that have come back", returned.probe, returned.apply, deadline=600)
-    before, state = frozenset({first.id, *(cluster.id("ssh", node) for node in new)}), partial(fence_state, cluster)
-    fences = {
-        node: cluster.state_step(
-            FENCE, f"fence on {node.name}", node, state, requires=frozenset({cluster.id("system", node)})
-        )
-        for node in nodes
-    }
-    standing = {step.id for node, step in fences.items() if cluster.is_reachable(node)}
-    creating = [steps[cluster.id("create", node)] for node in new]
-    joining = [steps[cluster.id(phase, node)] for node in new for phase in ("etcd", "kubelet")]
+def _on_every_node(cluster: ClusterContext, phase: Phase, title: str) -> list[Step]:
+    state = partial(fence_state, cluster)
     return [
-        first,
-        *(replace(step, after=before) for step in fences.values()),
-        *(replace(step, after=step.after | {first.id}) for step in creating),
-        *(replace(step, after=step.after | standing) for step in joining),
-        _forget_step(cluster, frozenset(step.id for step in fences.values())),
+        cluster.state_step(phase, f"{title} on {node.name}", node, state) for node in cluster.blueprint.layout.nodes
     ]
 
 
-def _after_releases(cluster: ClusterContext, steps: dict[str, Step]) -> list[Step]:
-    """A dead host that leaves in this very run is fenced at its end."""
-    layout = cluster.blueprint.layout
-    releases = frozenset(cluster.id("delete", node) for node in layout.leaving if not cluster.exists(node))
-    if not releases:
-        return []
-    state, forget = partial(fence_state, cluster), steps.get(cluster.id(FORGET))
-    earlier = frozenset(step.id for step in steps.values() if step.phase == FENCE)
-    fences = (
-        cluster.state_step(
-            NEW_FENCE, f"new fence on {node.name}", node, state, requires=releases | {cluster.id("system", node)}
-        )
-        for node in layout.nodes
-    )
-    later = [replace(forget, after=releases)] if forget else []
-    return [*(replace(step, after=earlier) for step in fences), *later]
-
-
-def _forget_step(cluster: ClusterContext, requires: frozenset[str]) -> Step:
+def _forget_step(cluster: ClusterContext) -> Step:
     async def probe() -> Sequence[Change]:
         is_current = fenced_hosts(cluster.store, cluster.environment, cluster.name) == (needed_fences(cluster) or None)
         return [] if is_current else single_change("update", "record of fenced hosts")
@@ -81,7 +48,7 @@ def _forget_step(cluster: ClusterContext, requires: frozenset[str]) -> Step:
     async def apply(changes: Sequence[Change], report: Report) -> None:
         save_fences(cluster, needed_fences(cluster) or None)
 
-    return cluster.step(FORGET, "forget the fences that were lifted", probe, apply, requires=requires)
+    return cluster.step(Phase.FORGET_FENCES, "forget the fences that were lifted", probe, apply)
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,9 +7,10 @@ from collections.abc import Sequence
 
 from core.cluster.context import ETCD_STARTED
 from core.cluster.etcd.snapshots import SNAPSHOT_TIMEOUT, take_snapshot
-from core.engine.step import Change, Report, Step
+from core.engine.step import Change, Report, Step, component_step
 from core.environment.context import EnvironmentContext
 from core.environment.plan.removal_losses import last_declaration
+from core.model.phases import Phase
 from core.support.deadlines import SLOW_ANSWER, Deadline
 from core.support.errors import Trouble
 
@@ -17,7 +18,7 @@ _OBSERVE_TIMEOUT = 2 * SLOW_ANSWER
 """Seconds to find the machines that answer; each of them gets less."""
 
 
-def last_snapshot_steps(context: EnvironmentContext, cluster: str, requires: frozenset[str]) -> list[Step]:
+def last_snapshot_steps(context: EnvironmentContext, cluster: str) -> list[Step]:
     """The step, if the cluster has run and still has machines. A failed snapshot does not stop the removal."""
     store, tried = context.store, False
     if not (store.values.get(context.name, cluster, ETCD_STARTED) and store.machines.list(context.name, cluster)):
@@ -35,8 +36,8 @@ def last_snapshot_steps(context: EnvironmentContext, cluster: str, requires: fro
             report(f"cannot take a last snapshot of {cluster}: {str(trouble) or 'no answer'}", "warning")
         tried = True
 
-    name, title = f"{cluster}/last-snapshot", f"take a last snapshot of {cluster}"
-    return [Step(name, cluster, cluster, "snapshot", title, probe, apply, requires, deadline=SNAPSHOT_TIMEOUT + 60)]
+    title = f"take a last snapshot of {cluster}"
+    return [component_step(cluster, Phase.LAST_SNAPSHOT, title, probe, apply, deadline=SNAPSHOT_TIMEOUT + 60)]
 
 
 async def _take(context: EnvironmentContext, name: str, report: Report) -> None:

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from core.engine.step import Change, Report, Step
+from core.engine.step import Change, Report, Step, component_step
 from core.environment.context import EnvironmentContext
 from core.environment.plan.removal_losses import last_document
 from core.environment.trash.discarding import restore_hint, trash_cluster
+from core.model.phases import Phase
 from core.model.ports.connections import application_hosts
 from core.model.schema.declaration import declared_machines
 from core.store.trash import RETENTION_DAYS
@@ -20,7 +21,7 @@ def removed_components(context: EnvironmentContext) -> list[str]:
     return sorted((recorded | with_keys) - declared_machines(context.environment).keys())
 
 
-def forget_step(context: EnvironmentContext, cluster: str, requires: frozenset[str]) -> Step:
+def forget_step(context: EnvironmentContext, cluster: str) -> Step:
     """Move the keys, snapshots and values of a cluster whose machines are released to the trash."""
     keys = context.cluster_keys(cluster)
 
@@ -36,7 +37,7 @@ def forget_step(context: EnvironmentContext, cluster: str, requires: frozenset[s
         entry = trash_cluster(context.store, context.name, cluster, last_document(context, cluster))
         report(f"cluster {cluster} was removed; {restore_hint(entry)}" if entry else f"{cluster} was removed")
 
-    return Step(f"{cluster}/forget", cluster, cluster, "forget", f"forget {cluster}", probe, apply, requires)
+    return component_step(cluster, Phase.FORGET_COMPONENT, f"forget {cluster}", probe, apply)
 
 
 def endpoints_step(context: EnvironmentContext) -> Step:
@@ -53,5 +54,4 @@ def endpoints_step(context: EnvironmentContext) -> Step:
         for component in stale_components():
             context.store.endpoints.replace(context.name, component, [])
 
-    name = context.name
-    return Step(f"{name}/forget-endpoints", name, name, "forget", "forget endpoints of pods that left", probe, apply)
+    return component_step(context.name, Phase.FORGET_ENDPOINTS, "forget endpoints of pods that left", probe, apply)

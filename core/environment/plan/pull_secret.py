@@ -6,19 +6,20 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from core.cluster.daemons.registry import docker_configuration, pull_secret
-from core.engine.step import Change, Report, Step
+from core.engine.step import Change, Report, Step, component_step
 from core.environment.access.existing_cluster import ExistingCluster
 from core.kube.client import paths
 from core.kube.client.api import Object
+from core.model.phases import Phase
 from core.model.schema.secret import Credentials
 from core.workloads.pods.ownership import apply_owned, check_names_free, labels_of
 from core.workloads.tenant import ENVIRONMENT, MANAGED_BY, MANAGER
 
 
-def pull_secret_step(name: str, existing: ExistingCluster, logins: Sequence[Credentials], after: Step) -> Step:
+def pull_secret_step(name: str, existing: ExistingCluster, logins: Sequence[Credentials]) -> Step:
     """Keep these logins in the pull secret of the environment with this name; without any, remove it."""
-    secret, requires = _PullSecret(existing, logins), frozenset({after.id})
-    return Step(f"{name}/registry", name, name, "registry", "registry logins", secret.probe, secret.apply, requires)
+    secret = _PullSecret(existing, logins)
+    return component_step(name, Phase.REGISTRY_LOGIN, "registry logins", secret.probe, secret.apply)
 
 
 @dataclass(frozen=True, slots=True)

@@ -2,48 +2,41 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import replace
+from collections.abc import Iterator, Sequence
 
 from core.api.home.ownership import AlreadyOwned
-from core.engine.step import Change, Graph, Report, Step
+from core.engine.step import Change, Graph, Report, Step, component_step
 from core.environment.cloud_network import cleanup_steps
 from core.environment.context import EnvironmentContext
-from core.environment.docker_hosts.volume_handover import volumes_by_former_owner
-from core.environment.docker_hosts.volumes import move_id
 from core.environment.machine_ownership import current_owner
+from core.environment.order.other_runs import DESTRUCTION_RULES
+from core.environment.order.rule import ordered
 from core.environment.plan.existing_cluster import removal_steps
 from core.environment.plan.last_snapshot import last_snapshot_steps
 from core.environment.plan.leftovers import endpoints_step, forget_step, removed_components
 from core.environment.plan.removal_losses import removal_gate
 from core.environment.trash.discarding import forget_values, trash_environment
+from core.model.phases import Phase
 from core.store.keys import delete_host_key
 
 
-def removed_component_steps(context: EnvironmentContext) -> list[Step]:
-    """Steps for clusters that left the document: release their machines, then move their keys to the trash."""
-    steps = [endpoints_step(context), *_renamed_host_steps(context)]
-    for cluster in removed_components(context):
-        records = context.store.machines.list(context.name, cluster)
-        new_owners = [
-            host for host in context.environment.hosts() if cluster in volumes_by_former_owner(context, host.name)
-        ]
-        gate = replace(removal_gate(context, cluster), requires=frozenset(map(move_id, new_owners)))
-        before = [gate, *last_snapshot_steps(context, cluster, frozenset({gate.id}))]
-        released = [_after(before, _release_step(context, cluster, record.name)) for record in records]
-        released += cleanup_steps(context, cluster, [step.id for step in released])
-        steps += [*before, *released, forget_step(context, cluster, frozenset(step.id for step in released))]
-    return steps
-
-
-def _after(before: Sequence[Step], step: Step) -> Step:
-    return replace(step, requires=step.requires | {earlier.id for earlier in before})
+def removed_component_steps(context: EnvironmentContext) -> Iterator[Step]:
+    """The steps that release the machines of components that left the document, and move their keys to the trash."""
+    yield endpoints_step(context)
+    yield from _renamed_host_steps(context)
+    for name in removed_components(context):
+        yield removal_gate(context, name)
+        yield from last_snapshot_steps(context, name)
+        for record in context.store.machines.list(context.name, name):
+            yield _release_step(context, name, record.name)
+        yield from cleanup_steps(context, name)
+        yield forget_step(context, name)
 
 
 def _renamed_host_steps(context: EnvironmentContext) -> list[Step]:
-    """Steps that release the machines which Docker hosts had under another name, once their volumes have moved."""
+    """Steps that release the machines which Docker hosts had under another name."""
     return [
-        replace(_release_step(context, host.name, record.name), requires=frozenset({move_id(host)}))
+        _release_step(context, host.name, record.name)
         for host in context.environment.hosts()
         for record in context.store.machines.list(context.name, host.name)
         if record.name != host.machine
@@ -55,20 +48,12 @@ async def destroy_graph(context: EnvironmentContext) -> Graph:
     await context.find_machines()
     owners = {record.name: record.component for record in context.store.machines.list(context.name)}
     names = sorted(owners.keys() | context.machines.keys())
-    # Any machine may be the jump host for the others.
-    saved = [
-        step
-        for component in sorted({*owners.values()})
-        for step in last_snapshot_steps(context, component, frozenset())
-    ]
-    machines = [_after(saved, _release_step(context, owners.get(name, context.name), name)) for name in names]
-    objects: list[Step] = []
+    steps = [step for component in sorted({*owners.values()}) for step in last_snapshot_steps(context, component)]
+    steps += (_release_step(context, owners.get(name, context.name), name) for name in names)
     if context.existing is not None:
         await context.existing.opened()
-        objects = removal_steps(context, context.existing)
-    return Graph.of(
-        [*saved, *machines, *objects, _clear_step(context, frozenset(step.id for step in (*machines, *objects)))]
-    )
+        steps += removal_steps(context, context.existing)
+    return ordered(context, [*steps, _clear_step(context)], DESTRUCTION_RULES)
 
 
 def _release_step(context: EnvironmentContext, component: str, name: str) -> Step:
@@ -91,10 +76,10 @@ def _release_step(context: EnvironmentContext, component: str, name: str) -> Ste
         context.store.machines.delete(context.name, name)
         report(f"machine {name} released")
 
-    return Step(f"{component}/{name}/delete", component, name, "delete", f"delete {name}", probe, apply, deadline=300)
+    return Step(f"{component}/{name}/delete", component, name, Phase.DELETE_MACHINE, f"delete {name}", probe, apply)
 
 
-def _clear_step(context: EnvironmentContext, requires: frozenset[str]) -> Step:
+def _clear_step(context: EnvironmentContext) -> Step:
     cleared = False
 
     async def probe() -> Sequence[Change]:
@@ -111,4 +96,4 @@ def _clear_step(context: EnvironmentContext, requires: frozenset[str]) -> Step:
             forget_values(context.store, context.name, cluster)
         cleared = True
 
-    return Step(f"{context.name}/clear", context.name, context.name, "clear", "remove the rest", probe, apply, requires)
+    return component_step(context.name, Phase.REMOVE_THE_REST, "remove the rest", probe, apply)

@@ -5,12 +5,14 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager, suppress
+from dataclasses import replace
 
-from core.engine.step import Change, Loss, Report, Step
+from core.engine.step import Change, Loss, Report, Step, component_step
 from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts.volume_handover import volumes_by_new_owner
 from core.kube.client import paths
 from core.model.environment import Environment
+from core.model.phases import Phase
 from core.model.schema.declaration import declared_machines
 from core.store.documents import parse_stored
 from core.support.errors import Trouble, Unknown
@@ -37,7 +39,7 @@ def removal_gate(context: EnvironmentContext, component: str) -> Step:
     async def losses() -> Sequence[Loss]:
         return await (_host_losses if is_host else _cluster_losses)(context, component)
 
-    return Step(f"{component}/remove", component, component, "remove", f"remove {subject}", probe, apply, losses=losses)
+    return replace(component_step(component, Phase.CONFIRM_REMOVAL, f"remove {subject}", probe, apply), losses=losses)
 
 
 async def _cluster_losses(context: EnvironmentContext, name: str) -> list[Loss]:

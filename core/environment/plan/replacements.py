@@ -13,7 +13,8 @@ from core.cluster.spec.layout import Node
 from core.cluster.spec.membership import Member, first_unsafe_change
 from core.engine.step import Graph, Report
 from core.environment.context import EnvironmentContext
-from core.environment.steps.releases import ancestors_of
+from core.environment.order.other_runs import REPLACEMENT_RULES
+from core.environment.order.rule import ordered
 from core.store.replacements import clear_replacement, is_replacement_pending, pending_replacements
 from core.support.errors import Refusal, Trouble
 
@@ -66,7 +67,7 @@ async def replacement_graph(context: EnvironmentContext, groups: Sequence[Replac
                 # It does not answer: nothing can be done on it.
                 context.machines[node.name] = replace(context.machines[node.name], status="error")
         steps += replacement_steps(cluster, nodes, members)
-    return Graph.of(steps)
+    return ordered(context, steps, REPLACEMENT_RULES)
 
 
 async def needs_api_first(cluster: ClusterContext, nodes: Sequence[Node]) -> bool:
@@ -74,12 +75,6 @@ async def needs_api_first(cluster: ClusterContext, nodes: Sequence[Node]) -> boo
     others = {node.name for node in cluster.blueprint.layout.api_servers} - {node.name for node in nodes}
     has_run = cluster.store.values.get(cluster.environment, cluster.name, ETCD_STARTED)
     return bool(others and has_run) and not await cluster.listed("/api/v1/namespaces", "metadata.name=kube-system")
-
-
-def steps_up_to(graph: Graph, ids: Sequence[str]) -> Graph:
-    """The part of a deployment that these steps need, and the steps themselves."""
-    wanted = {*ids, *ancestors_of({step.id: step for step in graph.steps}, *ids)}
-    return Graph.of(step for step in graph.steps if step.id in wanted)
 
 
 async def refuse_replacements(context: EnvironmentContext) -> None:

@@ -1,4 +1,4 @@
-"""Warns in a plan after which the death of one machine takes more with it than before."""
+"""Warns in a plan if the death of one machine would afterwards take more with it than before."""
 
 from __future__ import annotations
 
@@ -18,18 +18,22 @@ from core.cluster.updates.node_update import is_ready
 from core.engine.step import Step
 from core.environment.context import EnvironmentContext
 from core.kube.client.api import Object
+from core.model.phases import Phase
 from core.model.schema.role import EXTRA_ROLES
 from core.support.errors import Trouble, Unknown
 
 
 def with_risk_warnings(context: EnvironmentContext, steps: Sequence[Step]) -> list[Step]:
-    """The warning stands at the first machine that leaves, or else at the workload that gets a single replica."""
+    """The steps, with a warning if one machine's death would take more with it afterwards.
+
+    The warning stands at the first machine that leaves, or else at the workload that gets a single replica.
+    """
     by_id = {step.id: step for step in steps}
     for cluster in filter(lambda cluster: cluster.api_exists, context.clusters.values()):
         pods = context.environment.pods(cluster.name)
         replicas = {pod.name: max(1, pod.replicas) for pod in pods if isinstance(pod.replicas, int)}
-        single = {f"{name}/workload": {name: 1} for name, count in replicas.items() if count == 1}
-        leaving = {cluster.id("delete", node): replicas for node in cluster.blueprint.layout.leaving[:1]}
+        single = {f"{name}/{Phase.WORKLOAD.key}": {name: 1} for name, count in replicas.items() if count == 1}
+        leaving = {cluster.id(Phase.DELETE_MACHINE, node): replicas for node in cluster.blueprint.layout.leaving[:1]}
         for step_id, counts in (leaving or single).items():
             if step_id in by_id:
                 by_id[step_id] = _with_warning(cluster, by_id[step_id], counts)

@@ -15,7 +15,8 @@ from core.cluster.spec.layout import Node
 from core.cluster.updates.node_update import is_ready
 from core.engine.step import Change, Graph, Report, Step
 from core.environment.context import EnvironmentContext
-from core.environment.plan.replacements import ReplacementGroup, steps_up_to
+from core.environment.plan.replacements import ReplacementGroup
+from core.model.phases import Phase
 
 _SUFFIX, _LONGEST_NAME = "-temp", 63
 
@@ -34,7 +35,7 @@ class StandIn:
         return f"no machine can take the pods of {self.replaced.name} first, so the other workers must: {self.obstacle}"
 
     def planned_step(self) -> Step:
-        """What a plan shows in place of its steps."""
+        """The one step that a plan shows in place of all steps of the stand-in."""
 
         async def probe() -> Sequence[Change]:
             if self.obstacle:
@@ -47,7 +48,7 @@ class StandIn:
         async def apply(changes: Sequence[Change], report: Report) -> None:
             raise AssertionError("a run has the stand-in's own steps")
 
-        step = self.cluster.step("stand-in", f"stand-in for {self.replaced.name}", probe, apply, node=self.replaced)
+        step = self.cluster.step(Phase.STAND_IN, f"stand-in for {self.replaced.name}", probe, apply, node=self.replaced)
         return replace(step, advice=advice)
 
 
@@ -58,7 +59,7 @@ def may_need_stand_in(context: EnvironmentContext, group: ReplacementGroup) -> b
 
 
 async def find_stand_in(context: EnvironmentContext, group: ReplacementGroup) -> StandIn | None:
-    """None unless the group is a worker in service; the environment must have been observed."""
+    """The stand-in for a group; None unless that is a worker in service. The environment must have been observed."""
     cluster, (replaced, *_) = group
     if not may_need_stand_in(context, group):
         return None
@@ -70,7 +71,7 @@ async def find_stand_in(context: EnvironmentContext, group: ReplacementGroup) ->
 
 
 async def _obstacle(context: EnvironmentContext, cluster: ClusterContext, replaced: Node, node: Node) -> str:
-    """An inventory needs a host for the replacement, too."""
+    """Why the stand-in cannot be created; empty if it can. An inventory needs a host for the replacement, too."""
     if any(spec.name == node.name for spec in context.machine_specs()):
         return f"the name {node.name} is in use"
     if node.name in context.machines:
@@ -87,4 +88,4 @@ async def _obstacle(context: EnvironmentContext, cluster: ClusterContext, replac
 
 def joining_steps(graph: Graph, node: Node) -> Graph:
     """The part of a deployment that brings one machine into service."""
-    return steps_up_to(graph, [step.id for step in graph.steps if step.target == node.name])
+    return graph.up_to(step.id for step in graph.steps if step.target == node.name)

@@ -5,47 +5,52 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
 
 from core.cluster.context import ETCD_STARTED, ClusterContext
 from core.cluster.etcd.restore_request import pending_restore
 from core.cluster.volumes.evacuation import Evacuation
 from core.cluster.volumes.local import local_volumes
-from core.cluster.volumes.steps import LOSE, DeploymentFacts, with_cluster_volumes
+from core.cluster.volumes.steps import DeploymentFacts, VolumeSteps
 from core.engine.step import Change, Step
 from core.environment.context import EnvironmentContext
 from core.environment.plan.replacements import replacement_groups
-from core.model.schema.container import ClaimVolume
-from core.model.schema.pod import KubernetesPod
+from core.model.phases import Phase
 from core.support.errors import Refusal, Trouble, Unreachable
 
 _API_TIMEOUT = 15.0
 
 
-def with_volume_steps(context: EnvironmentContext, steps: Sequence[Step]) -> list[Step]:
-    """The steps of a deployment, with those that keep the volumes of each cluster with their data."""
-    step_ids = {step.id for step in steps}
-    for cluster in filter(_has_run, context.clusters.values()):
-        # A release may wait for a volume.
-        early = context.environment.manifests_before_releases(cluster.name)
-        manifests = step_ids & {f"{manifest.name}/manifests" for manifest in early}
-        waiting = [f"{pod.name}/ready" for pod in context.environment.pods(cluster.name) if _has_claims(pod)]
-        waiting += [f"{release.name}/ready" for release in context.environment.releases(cluster.name) if release.wait]
-        deployment = DeploymentFacts(
-            manifests, waiting, context.assumed_gone, restoring=pending_restore(cluster) is not None
-        )
-        steps = [
-            _needing_api(context, cluster, step) if step.id == cluster.id(LOSE) else step
-            for step in with_cluster_volumes(cluster, deployment, steps)
-        ]
-    if context.as_installed and context.as_installed.rebuild:
-        # What a restore finds missing was lost before it; the step still has to name the claims, and mark them.
-        return [replace(step, losses=None) if step.phase == LOSE else step for step in steps]
-    return list(steps)
+@dataclass(slots=True)
+class LocalVolumes:
+    """The `steps` that keep the local volumes of an environment's clusters together with their data."""
+
+    steps: list[Step] = field(default_factory=list)
+    by_cluster: dict[str, VolumeSteps] = field(default_factory=dict)
+
+    @classmethod
+    def of(cls, context: EnvironmentContext) -> LocalVolumes:
+        volumes = cls()
+        for cluster in filter(_has_run, context.clusters.values()):
+            facts = DeploymentFacts(context.assumed_gone, restoring=pending_restore(cluster) is not None)
+            own = volumes.by_cluster[cluster.name] = VolumeSteps(cluster, facts)
+            lose = _needing_api(context, cluster, own.lose)
+            # What a restore finds missing was lost before it; the step still has to name the claims, and mark them.
+            is_restore = context.as_installed and context.as_installed.rebuild
+            volumes.steps += [own.bind, replace(lose, losses=None) if is_restore else lose, own.unpark]
+        return volumes
+
+    def guarded(self, step: Step) -> Step:
+        """Any step of the deployment; that of a kubelet then refuses to start on a new machine with lost volumes."""
+        is_guarded = step.phase is Phase.KUBELET and step.component in self.by_cluster
+        return self.by_cluster[step.component].guarding(step) if is_guarded else step
 
 
 def _needing_api(context: EnvironmentContext, cluster: ClusterContext, step: Step) -> Step:
-    """A plan must not look as if nothing were lost only because no control plane is left to list the claims."""
+    """The step, with a probe that fails if no control plane is left to list the claims.
+
+    A plan would otherwise look as if nothing were lost.
+    """
 
     async def probe() -> Sequence[Change]:
         api_servers = {node.name for node in cluster.blueprint.layout.api_servers}
@@ -59,11 +64,6 @@ def _needing_api(context: EnvironmentContext, cluster: ClusterContext, step: Ste
 
 def _has_run(cluster: ClusterContext) -> bool:
     return bool(cluster.store.values.get(cluster.environment, cluster.name, ETCD_STARTED) or pending_restore(cluster))
-
-
-def _has_claims(pod: KubernetesPod) -> bool:
-    volumes = (volume for application in pod.applications for volume in application.volumes.values())
-    return any(isinstance(volume, ClaimVolume) for volume in volumes)
 
 
 async def refuse_stranded_volumes(context: EnvironmentContext) -> None:

@@ -1,4 +1,4 @@
-"""The steps of an environment's clusters and pods, and their order with releases and images.
+"""The steps of an environment's clusters, pods, manifests and releases.
 
 The kinds in `core.environment.kinds` ask for them; what concerns several kinds belongs in `core.environment.plan`.
 """

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 
 from core.cluster.context import ETCD_STARTED, ClusterContext
@@ -12,27 +13,28 @@ from core.cluster.daemons.etcd import list_members
 from core.cluster.etcd.quorum_recovery import recovery_advice, refuse_lost_quorum
 from core.cluster.etcd.restore_request import pending_restore
 from core.cluster.health.certificate_expiry import refuse_expired
-from core.cluster.nodes.bundled_images import with_bundled_images
+from core.cluster.nodes.bundled_images import bundled_images_step
+from core.cluster.nodes.prefetch import network_images_step
 from core.cluster.plan.acme import acme_steps
+from core.cluster.plan.cluster_steps import cluster_steps
 from core.cluster.plan.etcd import etcd_member_changes
-from core.cluster.plan.extra_roles import observe_former_roles, with_extra_roles
-from core.cluster.plan.graph import cluster_steps
+from core.cluster.plan.extra_roles import observe_former_roles, with_size_warnings
 from core.cluster.plan.machine_settings import node_settings_steps
-from core.cluster.plan.restore import with_restore
+from core.cluster.plan.restore import restore_steps
 from core.cluster.spec.membership import Member, all_voters_started, first_unsafe_change
 from core.cluster.updates.installed_versions import (
     pin_running_versions,
     resolve_versions,
 )
 from core.cluster.updates.rolling import observe_update_order
-from core.cluster.updates.upgrade import is_upgrade, with_upgrade
+from core.cluster.updates.upgrade import is_upgrade, upgrade_step
 from core.engine.step import Step
 from core.environment.bundles.downloads import pod_images
 from core.environment.context import EnvironmentContext
-from core.environment.restricted_deployment import Restriction, leave_to_deploy
-from core.environment.steps.docker_images import with_docker_images
+from core.environment.restricted_deployment import only_warning
+from core.environment.steps.docker_images import docker_image_steps
 from core.model.checks.ingress_hosts import acme_hosts
-from core.providers.settings_step import SETTINGS
+from core.model.phases import Phase
 from core.support.errors import Refusal, Trouble
 
 _QUORUM_CHECKS, _RETRY_PAUSE = 3, 2.0
@@ -41,35 +43,59 @@ _QUORUM_CHECKS, _RETRY_PAUSE = 3, 2.0
 
 async def steps_of_cluster(context: EnvironmentContext, cluster: ClusterContext) -> list[Step]:
     """The steps for the machines and the system objects of a cluster; raises as `observed_members` does."""
-    spec = partial(context.machine_spec, cluster.blueprint.cluster)
-    members, order = await asyncio.gather(
+    installed = await _observe(context, cluster)
+    own_steps = cluster_steps(cluster, partial(context.machine_spec, cluster.blueprint.cluster))
+    return [
+        *restore_steps(cluster),
+        *([upgrade_step(cluster, installed)] if is_upgrade(cluster, installed) else []),
+        *(with_size_warnings(cluster, step) for step in own_steps),
+        *_image_steps(context, cluster),
+        *acme_steps(cluster, acme_hosts(context.environment, cluster.name)),
+        *docker_image_steps(context, cluster),
+        *_settings_warnings(cluster),
+    ]
+
+
+async def _observe(context: EnvironmentContext, cluster: ClusterContext) -> Mapping[str, str]:
+    """Note in the cluster's context what its steps and their order depend on; returns the installed versions."""
+    cluster.members, cluster.update_order = await asyncio.gather(
         observed_members(cluster, context.assumed_gone), observe_update_order(cluster)
     )
-    installed: Mapping[str, str] = {}
-    if cluster.as_installed:
-        await pin_running_versions(cluster)
-    else:
-        installed = await resolve_versions(cluster, members or ())
-    if members == () and is_upgrade(cluster, installed):
-        await refuse_expired(cluster, "the snapshot before the upgrade")
+    installed = await _settle_versions(cluster)
     await observe_former_roles(cluster)
     cluster.keeping_settings = _keeping_settings(context, cluster)
-    workers = (node for node in cluster.blueprint.layout.of("worker") if node.name not in order)
+    workers = (node for node in cluster.blueprint.layout.of("worker") if node.name not in cluster.update_order)
     cluster.arriving = frozenset(
         node.name for node in workers if cluster.is_reachable(node) or not cluster.exists(node)
     )
-    steps = with_extra_roles(cluster, cluster_steps(cluster, spec, members, order), new=members is None)
-    steps += acme_steps(cluster, acme_hosts(context.environment, cluster.name))
+    return installed
+
+
+async def _settle_versions(cluster: ClusterContext) -> Mapping[str, str]:
+    """Decide which versions the cluster gets; returns the installed ones, or none if the run keeps them."""
+    if cluster.as_installed:
+        await pin_running_versions(cluster)
+        return {}
+    installed = await resolve_versions(cluster, cluster.members or ())
+    if cluster.members == () and is_upgrade(cluster, installed):
+        await refuse_expired(cluster, "the snapshot before the upgrade")
+    return installed
+
+
+def _image_steps(context: EnvironmentContext, cluster: ClusterContext) -> list[Step]:
+    """Every node loads its images from the bundle; without one, a new node pulls those of the pod network early."""
+    nodes = cluster.blueprint.layout.nodes
     if bundle := context.artifacts.bundle:
-        steps = with_bundled_images(cluster, bundle, pod_images(context, cluster, bundle.index.further), order, steps)
-    steps = with_docker_images(context, cluster, order, steps, upgrade=is_upgrade(cluster, installed))
-    return [*with_restore(cluster, with_upgrade(cluster, installed, steps)), *_settings_warnings(cluster)]
+        images = pod_images(context, cluster, bundle.index.further)
+        return [bundled_images_step(cluster, node, bundle, images) for node in nodes]
+    return [network_images_step(cluster, node) for node in nodes if node.name not in cluster.update_order]
 
 
 def _keeping_settings(context: EnvironmentContext, cluster: ClusterContext) -> frozenset[str]:
-    """Outside a deployment, only new nodes get their settings, and those that take the role of one that leaves.
+    """The nodes whose settings this run does not change; none in a deployment.
 
-    A machine gets the cluster's authority after its settings, so it is still new after a run that was killed.
+    Other runs give settings only to new nodes, and to those that take the role of one that leaves. A machine gets
+    the cluster's authority after its settings, so it is still new after a run that was killed.
     """
     if context.acts_on is None:
         return frozenset()
@@ -80,10 +106,12 @@ def _keeping_settings(context: EnvironmentContext, cluster: ClusterContext) -> f
 
 
 def _settings_warnings(cluster: ClusterContext) -> list[Step]:
-    """Steps that only say how the kept settings differ; no node's turn begins for them."""
+    """Steps that only say how the kept settings differ; no node's update begins for them."""
     nodes = map(cluster.blueprint.layout.node, sorted(cluster.keeping_settings - cluster.former_roles.keys()))
-    steps = [step for node in nodes for step in node_settings_steps(cluster, node)]
-    return leave_to_deploy(cluster.environment, Restriction(changing=(SETTINGS,)), steps, {step.id for step in steps})
+    steps = [
+        replace(step, phase=Phase.SETTINGS_WARNING) for node in nodes for step in node_settings_steps(cluster, node)
+    ]
+    return only_warning(cluster.environment, steps)
 
 
 async def observed_members(cluster: ClusterContext, assumed_gone: Collection[str] = ()) -> Sequence[Member] | None:

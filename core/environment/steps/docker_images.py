@@ -7,13 +7,12 @@ a container that never starts, because the kubelet deletes unused images when th
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 
 from core.cluster.context import ClusterContext
 from core.cluster.downloads import pod_images as system_images
 from core.cluster.spec.layout import Node
-from core.cluster.updates.rolling import UpdateOrder
 from core.engine.metering import Meter
 from core.engine.step import Change, Report, Step
 from core.environment.bundles.downloads import declared_containers, pod_images
@@ -25,6 +24,7 @@ from core.machines.facts import gather
 from core.machines.ssh.connection import Connection
 from core.machines.state import DesiredState, Directory, File
 from core.model.checks.addons import enabled_addons
+from core.model.phases import Phase
 from core.model.schema.image_names import HUB, full_name, in_mirror
 from core.model.schema.registry import Registry
 from core.store.secrets import read_secret
@@ -32,11 +32,6 @@ from core.support.errors import Trouble
 from core.workloads.docker.engine import Container, Engine, open_engine
 from core.workloads.docker.images import report_progress
 from core.workloads.docker.labels import Owner
-from core.workloads.pods.context import WorkloadContext
-
-PHASE = "docker-images"
-
-_CREATE_PODS = ("apply", "release", "workload")
 
 _HELD = "gondolier.io/image"
 """Label of a container that holds an image: the image's name."""
@@ -45,42 +40,19 @@ _UNMIRRORED = "/var/lib/gondolier/unmirrored"
 """Has a file for each image that the mirror lacks, and that the engine therefore pulls from its own registry."""
 
 
-def with_docker_images(
-    context: EnvironmentContext, cluster: ClusterContext, order: UpdateOrder, steps: Sequence[Step], *, upgrade: bool
-) -> list[Step]:
-    """The cluster's steps, in which a node with Docker gets these images before its kubelet.
+def docker_image_steps(context: EnvironmentContext, cluster: ClusterContext) -> Iterator[Step]:
+    """A step for each node, if the cluster's runtime is Docker."""
+    for node in cluster.blueprint.layout.nodes if cluster.blueprint.cluster.runtime == "docker" else ():
+        images, title = _NodeImages(cluster, node, _images(context, cluster, node)), f"Docker's images for {node.name}"
+        yield cluster.step(Phase.DOCKER_NODE_IMAGES, title, images.probe, images.apply, node=node, deadline=3600)
 
-    With a bundle and in an upgrade, a serving node gets them before any object may refer to them. Otherwise its engine
-    comes first, which may have to learn of a new mirror.
+
+def pulls_before_update(cluster: ClusterContext, node: Node, *, upgrade: bool) -> bool:
+    """Whether a node gets the images while it still serves, which it does with a bundle and in an upgrade.
+
+    Otherwise its engine is updated first, because that may have to learn of a new mirror.
     """
-    if cluster.blueprint.cluster.runtime != "docker":
-        return list(steps)
-    steps_by_id = {step.id: step for step in steps}
-    for node in cluster.blueprint.layout.nodes:
-        early = node.name in order and (upgrade or cluster.artifacts.bundle is not None)
-        images = _NodeImages(cluster, node, _images(context, cluster, node))
-        title, requires = f"Docker's images for {node.name}", cluster.id("ssh" if early else "runtime", node)
-        step = cluster.step(
-            PHASE, title, images.probe, images.apply, node=node, requires=frozenset({requires}), deadline=3600
-        )
-        steps_by_id[step.id] = step
-        for later in (
-            cluster.id("kubelet", node),
-            *((cluster.id("turn", node), cluster.id("access")) if early else ()),
-        ):
-            steps_by_id[later] = replace(steps_by_id[later], after=steps_by_id[later].after | {step.id})
-    return list(steps_by_id.values())
-
-
-def after_docker_images(cluster: ClusterContext, workloads: WorkloadContext, steps: Sequence[Step]) -> list[Step]:
-    """Create pods when the nodes with Docker have their images, which a kubelet would seek in other registries."""
-    blueprint = cluster.blueprint
-    if blueprint.cluster.runtime != "docker" or not blueprint.cluster.registry.mirror:
-        return list(steps)
-    images = frozenset(cluster.id(PHASE, node) for node in blueprint.layout.of("worker"))
-    names = {component.name for component in (*workloads.pods, *workloads.manifests, *workloads.releases)}
-    creating = {step.id for step in steps if step.component in names and step.phase in _CREATE_PODS}
-    return [replace(step, after=step.after | images) if step.id in creating else step for step in steps]
+    return node.name in cluster.update_order and (upgrade or cluster.artifacts.bundle is not None)
 
 
 def _images(context: EnvironmentContext, cluster: ClusterContext, node: Node) -> list[str]:

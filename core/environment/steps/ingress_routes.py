@@ -11,6 +11,7 @@ from dataclasses import replace
 from core.cluster.context import ClusterContext
 from core.cluster.spec.layout import Node
 from core.engine.step import Change, Report, Step
+from core.model.phases import Phase
 from core.model.schema.pod import KubernetesPod
 from core.support.backoff import Backoff
 from core.support.errors import Trouble, Unknown
@@ -21,12 +22,18 @@ _MAX_RESPONSE = 1024
 _NO_REPLICA, _NO_ROUTE = b"no available server\n", b"404 page not found\n"
 """The bodies of Traefik 3.7's own 503 and 404; it takes up changes only after its `providersThrottleDuration`."""
 
-_STALE_BODIES = {"ready": {_NO_REPLICA}, "endpoints": {_NO_REPLICA, _NO_ROUTE}}
-"""By phase. Applications in Go have the same 404, so it counts only when a host name may be new."""
+_STALE_BODIES = {Phase.APPLICATION_READY: {_NO_REPLICA}, Phase.ENDPOINTS: {_NO_REPLICA, _NO_ROUTE}}
+"""By phase, the answers which show that Traefik has not followed yet.
+
+Applications in Go have the same 404, so it counts only when a host name may be new.
+"""
 
 
 def awaiting_routes(cluster: ClusterContext, pods: Iterable[KubernetesPod], steps: Sequence[Step]) -> list[Step]:
-    """Probes stay as they are: a plan sends no request to an application."""
+    """The steps of pods, of which those with host names also wait for the ingress controller when they apply.
+
+    Probes stay as they are: a plan sends no request to an application.
+    """
     hosted = {pod.name: pod for pod in pods if pod.has_hosts}
     return [
         _awaiting(cluster, hosted[step.component], step)
@@ -48,7 +55,10 @@ def _awaiting(cluster: ClusterContext, pod: KubernetesPod, step: Step) -> Step:
 
 
 async def _wait(cluster: ClusterContext, gateway: Node, hosts: Sequence[str], stale: set[bytes]) -> None:
-    """Ask through SSH, which needs neither DNS nor an open port. Other steps report a gateway that does not serve."""
+    """Wait a short while until a gateway gives none of the `stale` answers for these host names.
+
+    The requests go through SSH, which needs neither DNS nor an open port. Other steps report a gateway that fails.
+    """
     with suppress(Trouble, Unknown, OSError):
         async with asyncio.timeout(_TIMEOUT):
             port = await (await cluster.connect(gateway)).forward_port(cluster.blueprint.address(gateway), 443)

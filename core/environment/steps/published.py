@@ -12,8 +12,9 @@ from core.cluster.context import ClusterContext
 from core.cluster.daemons.gateway import STATUS
 from core.cluster.spec.layout import Node
 from core.cluster.waiting import WaitReasons
-from core.engine.step import Change, Report, Step
+from core.engine.step import Change, Report, Step, component_step
 from core.environment.context import EnvironmentContext
+from core.model.phases import Phase
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.scope import Scope
 from core.support.backoff import Backoff
@@ -58,8 +59,7 @@ def _published_step(context: EnvironmentContext, statuses: Statuses, pod: Kubern
             await pauses.wait()
 
     title = f"gateways serve {pod.name}"
-    requires = frozenset({f"{pod.name}/endpoints"})
-    return Step(f"{pod.name}/published", pod.name, pod.name, "published", title, probe, apply, requires, deadline=120)
+    return component_step(pod.name, Phase.SERVED_BY_GATEWAYS, title, probe, apply, deadline=120)
 
 
 def _ports(context: EnvironmentContext, pod: KubernetesPod) -> set[tuple[int, str]]:

@@ -1,4 +1,4 @@
-"""The steps of a Docker host's applications, for each: image → container → ready → endpoints."""
+"""The steps of a Docker host's applications."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from functools import partial
 
 from core.catalogue.reports import application_lines
 from core.engine.step import Change, Report, Step
-from core.model.ports.connections import required_units
+from core.model.phases import Phase
 from core.model.ports.endpoint import Endpoint
 from core.model.schema.container import Application
 from core.workloads.docker.applications import ContainerRemoval, ContainerStep, find_placements
@@ -18,78 +18,57 @@ from core.workloads.docker.host import StandaloneHost
 from core.workloads.docker.images import ImageStep
 from core.workloads.docker.network import NetworkStep
 from core.workloads.docker.readiness import ReadyStep
-from core.workloads.endpoints import endpoint_lines, endpoints_step_id, scope_advice
+from core.workloads.endpoints import endpoint_lines, scope_advice
 from core.workloads.hooks import find_hooks, finish_step, start_step
 from core.workloads.reconciler import Reconciler
 
 _TIMEOUT = 180.0
 
-_Phase = tuple[str, str, Reconciler, float]
-"""A step's phase, title, reconciler and deadline in seconds."""
+
+def host_steps(context: DockerHostContext, *, timeout: float = _TIMEOUT) -> list[Step]:
+    """The steps for a host's applications; `timeout` is the time in which one has to become ready, in seconds."""
+    removal = ContainerRemoval(context)
+    return [
+        _step(context, Phase.REMOVE_CONTAINERS, "remove applications that are no longer declared", removal, 120.0),
+        _step(context, Phase.DOCKER_NETWORK, "the containers' network", NetworkStep(context), 60.0),
+        *(step for each in context.host.applications for step in _application_steps(context, each, timeout)),
+    ]
 
 
-def host_steps(context: DockerHostContext, requires: frozenset[str], *, timeout: float = _TIMEOUT) -> list[Step]:
-    """All steps for the host's applications; `requires` are the steps that make its engine usable.
-
-    Applications that are no longer declared are removed first, so that others can use their ports. An application waits
-    only for those to which it connects.
-    """
-    removal = _step(
-        context,
-        ("removed", "remove applications that are no longer declared", ContainerRemoval(context), 120.0),
-        requires,
-    )
-    network = _step(
-        context, ("network", "the containers' network", NetworkStep(context), 60.0), frozenset({removal.id})
-    )
-    required = required_units(context.sources.declaration)
-    steps = [removal, network]
-    for application in context.host.applications:
-        dependencies = {endpoints_step_id(unit) for unit in required.get((context.host.name, application.name), ())}
-        steps += _application_steps(context, application, network.id, frozenset(dependencies), timeout)
-    return steps
-
-
-def _application_steps(
-    context: DockerHostContext, application: Application, after: str, dependencies: frozenset[str], timeout: float
-) -> list[Step]:
-    name = application.name
-    phases: tuple[_Phase, ...] = (
-        ("image", f"image of {name}", ImageStep(context, application), 1800.0),
-        ("container", f"container {name}", ContainerStep(context, application), 180.0),
-        ("ready", f"{name} is ready", ReadyStep(context, application, timeout), timeout + 30.0),
-        ("endpoints", f"endpoints of {name}", EndpointsStep(context, application), 60.0),
-    )
-    hooks = find_hooks(
-        context.sources, context.host, application, standalone_host(context, timeout=timeout), phases[1][2]
-    )
-    # Its endpoints change with every scope, its container does not.
-    advice = {"endpoints": partial(scope_advice, context.sources.declaration, context.host.name, application)}
-    steps: list[Step] = []
-    for phase in phases:
-        before = {steps[-1].id if steps else after} | (dependencies if phase[0] == "container" else set())
-        if hooks and phase[0] == "container":
-            steps.append(start_step(hooks, context.host.machine, frozenset(before)))
-            before.add(steps[-1].id)
-        steps.append(replace(_step(context, phase, frozenset(before), name), advice=advice.get(phase[0])))
-    return [*steps, *([finish_step(hooks, context.host.machine, frozenset({steps[-1].id}))] if hooks else [])]
+def _application_steps(context: DockerHostContext, application: Application, timeout: float) -> list[Step]:
+    """The steps of one application. `StandaloneHost` applies them in this order, without a graph."""
+    name, machine, container = application.name, context.host.machine, ContainerStep(context, application)
+    hooks = find_hooks(context.sources, context.host, application, standalone_host(context, timeout=timeout), container)
+    step = partial(_step, context, application=name)
+    endpoints = step(Phase.ENDPOINTS, f"endpoints of {name}", EndpointsStep(context, application), 60.0)
+    return [
+        step(Phase.CONTAINER_IMAGE, f"image of {name}", ImageStep(context, application), 1800.0),
+        *([start_step(hooks, machine)] if hooks else []),
+        step(Phase.CONTAINER, f"container {name}", container, 180.0),
+        step(Phase.APPLICATION_READY, f"{name} is ready", ReadyStep(context, application, timeout), timeout + 30.0),
+        # Its endpoints change with every scope, its container does not.
+        replace(endpoints, advice=partial(scope_advice, context.sources.declaration, context.host.name, application)),
+        *([finish_step(hooks, machine)] if hooks else []),
+    ]
 
 
 def standalone_host(context: DockerHostContext, *, timeout: float = _TIMEOUT) -> StandaloneHost:
     """The Docker host as a host of applications."""
-    return StandaloneHost(
-        context,
-        lambda changed_context, application: _application_steps(changed_context, application, "", frozenset(), timeout),
-    )
+    return StandaloneHost(context, partial(_application_steps, timeout=timeout))
 
 
-def _step(context: DockerHostContext, phase: _Phase, requires: frozenset[str], application: str = "") -> Step:
+def _step(
+    context: DockerHostContext,
+    phase: Phase,
+    title: str,
+    reconciler: Reconciler,
+    deadline: float,
+    *,
+    application: str = "",
+) -> Step:
     host = context.host
-    name, title, reconciler, deadline = phase
-    step_id = "/".join(segment for segment in (host.name, application, name) if segment)
-    return Step(
-        step_id, host.name, host.machine, name, title, reconciler.probe, reconciler.apply, requires, deadline=deadline
-    )
+    step_id = "/".join(segment for segment in (host.name, application, phase.key) if segment)
+    return Step(step_id, host.name, host.machine, phase, title, reconciler.probe, reconciler.apply, deadline=deadline)
 
 
 class EndpointsStep:

@@ -7,8 +7,9 @@ from collections.abc import Sequence
 from dataclasses import replace
 from itertools import takewhile
 
-from core.engine.step import Change, Loss, Report, Step
+from core.engine.step import Change, Loss, Report, Step, component_step
 from core.kube.client.api import Cluster
+from core.model.phases import Phase
 from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.release import HelmRelease
 from core.support.errors import Refusal
@@ -35,27 +36,22 @@ _DEADLINE = 600.0
 
 
 def manifest_steps(
-    context: WorkloadContext,
-    requires: frozenset[str],
-    find_departures: FindDepartures | None = None,
-    chart_objects: ChartObjects | None = None,
+    context: WorkloadContext, find_departures: FindDepartures | None = None, chart_objects: ChartObjects | None = None
 ) -> list[Step]:
-    """All steps for the raw objects of the cluster, in the document's order; `requires` make it usable."""
+    """The step that removes the cluster's undeclared objects, and one for each manifest in the document's order."""
     declared_owners = DeclaredOwners(context, chart_objects)
     title = "remove raw objects and releases that are no longer declared"
-    removal = ManifestRemoval(context, declared_owners, find_departures)
-    steps = [_step(f"{context.name}/manifests/removed", "remove", title, removal, requires)]
+    steps = [
+        _step(context.name, Phase.REMOVE_OBJECTS, title, ManifestRemoval(context, declared_owners, find_departures))
+    ]
     for component in context.manifests:
-        reconciler, title = Manifests(context, component, declared_owners), f"raw objects of {component.name}"
-        steps.append(_step(f"{component.name}/manifests", "apply", title, reconciler, frozenset({steps[-1].id})))
+        reconciler = Manifests(context, component, declared_owners)
+        steps.append(_step(component.name, Phase.MANIFESTS, f"raw objects of {component.name}", reconciler))
     return steps
 
 
-def _step(
-    step_id: str, phase: str, title: str, reconciler: Manifests | ManifestRemoval, requires: frozenset[str]
-) -> Step:
-    name = step_id.partition("/")[0]
-    step = Step(step_id, name, name, phase, title, reconciler.probe, reconciler.apply, requires, _DEADLINE)
+def _step(name: str, phase: Phase, title: str, reconciler: Manifests | ManifestRemoval) -> Step:
+    step = component_step(name, phase, title, reconciler.probe, reconciler.apply, deadline=_DEADLINE)
     return replace(step, advice=reconciler.advice, losses=reconciler.losses)
 
 

@@ -1,5 +1,4 @@
-"""The steps of a cluster's pods: services → publish → claims → settings → policies → workload → ready → endpoints;
-first, pods that are no longer declared are removed."""
+"""The steps of a cluster's pods."""
 
 from __future__ import annotations
 
@@ -9,11 +8,11 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from core.catalogue.reports import application_lines
-from core.engine.step import Advice, Change, Report, Step
-from core.model.ports.connections import required_units
+from core.engine.step import Advice, Change, Report, Step, component_step
+from core.model.phases import Phase
 from core.model.ports.endpoint import Endpoint
 from core.model.schema.pod import KubernetesPod
-from core.workloads.endpoints import endpoint_lines, endpoints_step_id, scope_advice
+from core.workloads.endpoints import endpoint_lines, scope_advice
 from core.workloads.hooks import Hooks, find_hooks, finish_step, start_step
 from core.workloads.pods.claims import Claims
 from core.workloads.pods.context import WorkloadContext
@@ -33,99 +32,68 @@ from core.workloads.reconciler import Reconciler
 _TIMEOUT = 300.0
 
 
-def pod_steps(
-    context: WorkloadContext, requires: frozenset[str] = frozenset(), *, timeout: float = _TIMEOUT
-) -> list[Step]:
-    """All steps for the pods of the cluster; `requires` are the steps that make the cluster usable.
-
-    `timeout` is the time limit for a pod to become ready, in seconds. Pods that are no longer declared are removed
-    first, so that other pods can use their ports.
-    """
-    removal = PodRemoval(context)
-    removal_step = Step(
-        id=f"{context.name}/pods/removed",
-        component=context.name,
-        target=context.name,
-        phase="remove",
-        title="remove pods that are no longer declared",
-        probe=removal.probe,
-        apply=removal.apply,
-        requires=requires,
-    )
-    required = required_units(context.declaration)
-    steps = [removal_step]
-    for pod in context.pods:
-        dependencies = frozenset(endpoints_step_id(unit) for unit in required.get((pod.name, ""), ()))
-        steps += _steps(context, pod, removal_step.id, dependencies, timeout)
-    return steps
+def pod_steps(context: WorkloadContext, *, timeout: float = _TIMEOUT) -> list[Step]:
+    """The step that removes undeclared pods, and those of each pod, which has `timeout` seconds to become ready."""
+    removal, title = PodRemoval(context), "remove pods that are no longer declared"
+    return [
+        component_step(context.name, Phase.REMOVE_PODS, title, removal.probe, removal.apply),
+        *(step for pod in context.pods for step in _steps(context, pod, timeout)),
+    ]
 
 
-def _steps(
-    context: WorkloadContext, pod: KubernetesPod, after: str, dependencies: frozenset[str], timeout: float
-) -> list[Step]:
-    """The steps of one pod, in order; its variables are known after the steps in `dependencies`."""
-    services, claims, settings, workload = (
-        Services(context, pod),
-        Claims(context, pod),
-        SecretsAndFiles(context, pod),
-        Workload(context, pod),
-    )
-    name_check = NameCheck(services, (claims, settings, workload))
-    phases: tuple[_Phase, ...] = (
-        ("services", f"services of {pod.name}", name_check, 60.0),
-        ("publish", f"published ports of {pod.name}", Publishing(context, pod), 60.0),
-        ("claims", f"volume claims of {pod.name}", claims, 60.0),
-        ("settings", f"secrets and files of {pod.name}", settings, 60.0),
-        ("policies", f"autoscaler and disruption budget of {pod.name}", Policies(context, pod), 60.0),
-        ("workload", f"{pod.effective_workload} {pod.name}", workload, 180.0),
-        ("ready", f"{pod.name} is ready", Readiness(context, pod, timeout), deadline_for(timeout)),
-        ("endpoints", f"endpoints of {pod.name}", Endpoints(context, pod), 60.0),
-    )
-    if context.tenant.is_shared or pod.has_hosts:
-        # In a cluster that Gondolier created, "published" is the step that waits for the gateways.
-        name, deadline = (
-            "published" if context.tenant.is_shared else "addresses",
-            deadline_for(context.address_timeouts.working),
-        )
-        phases = (*phases[:-1], (name, f"addresses of {pod.name}", Addresses(context, pod), deadline), phases[-1])
+def _steps(context: WorkloadContext, pod: KubernetesPod, timeout: float) -> list[Step]:
+    """The steps of one pod. `PodHost` applies them in this order, without a graph."""
+    name, claims, workload = pod.name, Claims(context, pod), Workload(context, pod)
+    services, settings = Services(context, pod), SecretsAndFiles(context, pod)
     hooks = _hooks(context, pod, workload, timeout)
-    advice = {"claims": claims.advice, "workload": workload.advice, **_scope_advice(context, pod)}
-    steps: list[Step] = []
-    for phase in phases:
-        before = {steps[-1].id if steps else after} | (dependencies if phase[0] == "settings" else set())
-        if phase[0] == "workload":
-            started = [start_step(hook, pod.name, frozenset(before)) for hook in hooks]
-            before |= {step.id for step in started}
-            steps += started
-        steps.append(replace(_step(pod, phase, frozenset(before)), advice=advice.get(phase[0])))
-    return [*steps, *(finish_step(hook, pod.name, frozenset({steps[-1].id})) for hook in hooks)]
+    advice = {Phase.CLAIMS: claims.advice, Phase.WORKLOAD: workload.advice, **_scope_advice(context, pod)}
+
+    def step(phase: Phase, title: str, reconciler: Reconciler, deadline: float = 60.0) -> Step:
+        plain = component_step(name, phase, title, reconciler.probe, reconciler.apply, deadline=deadline)
+        return replace(plain, advice=advice.get(phase))
+
+    return [
+        step(Phase.SERVICES, f"services of {name}", NameCheck(services, (claims, settings, workload))),
+        step(Phase.PUBLISH, f"published ports of {name}", Publishing(context, pod)),
+        step(Phase.CLAIMS, f"volume claims of {name}", claims),
+        step(Phase.SECRETS_AND_FILES, f"secrets and files of {name}", settings),
+        step(Phase.POLICIES, f"autoscaler and disruption budget of {name}", Policies(context, pod)),
+        *(start_step(hook, name) for hook in hooks),
+        step(Phase.WORKLOAD, f"{pod.effective_workload} {name}", workload, 180.0),
+        step(Phase.APPLICATION_READY, f"{name} is ready", Readiness(context, pod, timeout), deadline_for(timeout)),
+        *_address_steps(context, pod),
+        step(Phase.ENDPOINTS, f"endpoints of {name}", Endpoints(context, pod)),
+        *(finish_step(hook, name) for hook in hooks),
+    ]
 
 
-def _scope_advice(context: WorkloadContext, pod: KubernetesPod) -> dict[str, Advice]:
-    """By phase: the one that opens a port warns, or else that of the endpoints, which change with every scope."""
-    phase, opening = ("publish", Publishing) if context.tenant.is_shared else ("services", Services)
+def _address_steps(context: WorkloadContext, pod: KubernetesPod) -> list[Step]:
+    """The wait for the addresses that an ingress controller, or in others' clusters a load balancer, gives a pod."""
+    if not (context.tenant.is_shared or pod.has_hosts):
+        return []
+    phase = Phase.EXTERNAL_ADDRESSES if context.tenant.is_shared else Phase.INGRESS_ADDRESSES
+    wait, deadline = Addresses(context, pod), deadline_for(context.address_timeouts.working)
+    return [component_step(pod.name, phase, f"addresses of {pod.name}", wait.probe, wait.apply, deadline=deadline)]
+
+
+def _scope_advice(context: WorkloadContext, pod: KubernetesPod) -> dict[Phase, Advice]:
+    """By phase, the warnings about scopes that cannot be enforced.
+
+    The step that opens a port gives them, or else that of the endpoints, which change with every scope.
+    """
+    phase, opening = (Phase.PUBLISH, Publishing) if context.tenant.is_shared else (Phase.SERVICES, Services)
     advice = partial(scope_advice, context.declaration, pod.name, *pod.applications)
 
     async def unless_given() -> Sequence[str]:
         warnings = await advice()
         return () if warnings and await opening(context, pod).probe() else warnings
 
-    return {phase: advice, "endpoints": unless_given}
-
-
-def _step(pod: KubernetesPod, phase: _Phase, requires: frozenset[str]) -> Step:
-    name, title, reconciler, deadline = phase
-    step_id = f"{pod.name}/{name}"
-    return Step(
-        step_id, pod.name, pod.name, name, title, reconciler.probe, reconciler.apply, requires, deadline=deadline
-    )
+    return {phase: advice, Phase.ENDPOINTS: unless_given}
 
 
 def pod_host(context: WorkloadContext, pod: KubernetesPod, *, timeout: float = _TIMEOUT) -> PodHost:
     """The pod as a host of applications."""
-    return PodHost(
-        context, pod, lambda changed_context, desired: _steps(changed_context, desired, "", frozenset(), timeout)
-    )
+    return PodHost(context, pod, partial(_steps, timeout=timeout))
 
 
 def _hooks(context: WorkloadContext, pod: KubernetesPod, workload: Reconciler, timeout: float) -> list[Hooks]:
@@ -150,10 +118,6 @@ class NameCheck:
 
     async def apply(self, changes: Sequence[Change], report: Report, /) -> None:
         await self.reconciler.apply(changes, report)
-
-
-_Phase = tuple[str, str, Reconciler, float]
-"""A step's phase, title, reconciler and deadline in seconds."""
 
 
 class Endpoints:

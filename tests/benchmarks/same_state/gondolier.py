@@ -15,6 +15,7 @@ from core.machines.ssh.access import Access
 from core.machines.ssh.connections import Connections
 from core.machines.state import Binary, DesiredState, Directory, File, Unit
 from core.machines.steps import machine_step
+from core.model.phases import Phase
 from core.store import Store
 from tests.benchmarks.same_state import target_state
 
@@ -55,9 +56,8 @@ async def main(folder: Path) -> int:
             id=f"bench/{name}",
             component="bench",
             machine=name,
-            phase="set-up",
+            phase=Phase.SYSTEM,
             title="set up",
-            requires=frozenset(),
             desired=lambda: desired,
             machines=pool,
             artifacts=artifacts,

@@ -20,7 +20,7 @@ import aiodocker  # noqa: F401
 import asyncssh  # noqa: F401
 import kubernetes_asyncio  # noqa: F401
 
-import core.cluster.plan.graph
+import core.cluster.plan.cluster_steps
 import core.engine.run
 import core.environment.runs
 from core.api.home.printer import Printer

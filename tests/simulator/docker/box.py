@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from core.engine.step import Graph, Level
+from core.engine.step import Level
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.connections import Connections
 from core.model.ports.endpoint import Endpoint, GatewayAddress
@@ -20,6 +20,7 @@ from core.store.vault import Vault
 from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.steps import host_steps
 from core.workloads.variables import ValueSources
+from tests.ordering import in_order
 
 
 class Box:
@@ -50,7 +51,7 @@ class Box:
     async def deploy(self, site: DockerHostContext) -> list[str]:
         """Apply all steps with changes, check that none are left, and return their ids."""
         done = []
-        for step in Graph.of(host_steps(site, frozenset(), timeout=20)).steps:
+        for step in in_order(host_steps(site, timeout=20), site.sources.declaration).steps:
             if changes := await step.probe():
                 await step.apply(changes, self.report)
                 done.append(step.id)

@@ -16,6 +16,7 @@ from core.machines.ssh.connection import Connection
 from core.machines.ssh.connections import Connections
 from core.machines.state import DesiredState, File, Unit
 from core.machines.steps import machine_step
+from core.model.phases import Phase
 from core.simulator.machine.machine import Machine
 from core.simulator.world import World
 from core.support.errors import Transient, Trouble
@@ -135,7 +136,7 @@ async def test_a_step_has_no_differences_after_it_was_applied(
     machine: Machine, connections: Connections, artifacts: Artifacts
 ) -> None:
     step = machine_step(
-        id="kube/m1/app", component="kube", machine="m1", phase="app", title="set up app", requires=frozenset(),
+        id="kube/m1/app", component="kube", machine="m1", phase=Phase.SYSTEM, title="set up app",
         desired=wish, machines=connections, artifacts=artifacts, exists=lambda: machine.powered,
     )  # fmt: skip
     changes = await step.probe()

@@ -2,20 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 
 import pytest
 
 from core.api.home.runs import RunRecord, StepRecord
 from core.api.status import EndpointStatus, ReportLine
-from core.cluster.daemons.addons import ADDONS
 from core.engine.events import ApplyStarted, RunPaused, StageStarted, StepRetried, StepStarted
-from core.environment.runs import LIVE
+from core.model.phases import Phase
 from core.progress.run_view import RunView
-from core.progress.stages import BY_PHASE, OTHER, STAGES
+from core.progress.stages import OTHER, STAGES
 from tests.tui.fakes.data import EVENTS, NOON, RECORD, RUN, STEPS, finished, told
-from tests.tui.runs.phases import backend_modules, module_of, phases_in, tabled_phases
 from tui.runs.report import run_heading
 from tui.runs.stage_rows import stage_rows
 from tui.runs.summary import Surroundings, summary_rows
@@ -25,28 +22,7 @@ from tui.widgets.text import plain
 PANE_WIDTH = 75
 """What the pane leaves of 80 columns."""
 
-COMPUTED_PHASES: Mapping[str, Callable[[], Iterable[str]]] = {
-    "core.cluster.plan.addons: addon.name": lambda: {addon.name for addon in ADDONS},
-    "core.cluster.plan.early_api: whole.phase": lambda: {"control-plane"},
-    "core.environment.runs: action": lambda: LIVE,
-    "core.workloads.docker.steps: name": lambda: tabled_phases("core.workloads.docker.steps"),
-    "core.workloads.pods.steps: name": lambda: {"addresses", *tabled_phases("core.workloads.pods.steps")},
-}
-"""The places where a phase is no constant, each with the phases that it can be."""
-
 LATEST = Surroundings("lab", latest=True)
-
-
-def test_every_phase_in_the_source_has_a_stage_and_no_other_has_one() -> None:
-    phases, expressions = phases_in(backend_modules(), COMPUTED_PHASES)
-    assert expressions == COMPUTED_PHASES.keys(), "say in COMPUTED_PHASES which phases these can be"
-    phases = phases.union(*(computed() for computed in COMPUTED_PHASES.values()))
-    assert phases == BY_PHASE.keys(), "give each phase its stage and name in core/progress/stages.py"
-
-
-def test_a_phase_is_found_through_the_functions_that_hand_it_on() -> None:
-    source = "def _made(title, column): return Step(1, 2, 3, column)\n_made('', 'new')\n_made('', column=row.name)"
-    assert phases_in((module_of("sample", source),)) == ({"new"}, {"sample: row.name"})
 
 
 def record(*steps: str, state: str = "succeeded", action: str = "deploy") -> RunView:
@@ -107,7 +83,7 @@ def test_a_step_of_a_later_version_is_shown_by_its_phase() -> None:
 
 
 def test_every_stage_and_step_is_whole_at_80_columns() -> None:
-    run = record(*(f"alpha/gateway-10/{phase} gateway-10 {phase}" for phase in BY_PHASE))
+    run = record(*(f"alpha/gateway-10/{phase.key} gateway-10 {phase}" for phase in Phase))
     for step in run.steps.values():
         step.outcome = "interrupted"
     lines = [plain(row.line) for row in stage_rows(run, STAGES, NOON, UNICODE)]

@@ -22,7 +22,7 @@ async def test_it_ends_once_all_conditions_have_held_together(
         return ClusterObservation((ConditionStatus("DnsReady", answers.pop(0), "", ""),), (), EtcdStatus(()))
 
     monkeypatch.setattr(module, "observe_cluster", observe)
-    step = module.conditions_step(make_context([control_plane()]), [], new=True)
+    step = module.conditions_step(make_context([control_plane()]), new=True)
     await step.apply(await step.probe(), quiet)
     assert await step.probe() == []
     assert [change.subject for change in await step.probe()] == ["DnsReady"], "later probes look again"
@@ -42,4 +42,4 @@ async def test_a_deployment_waits_longer_for_an_answer_than_a_status(
     assert {condition.reason for condition in (await conditions.observe_cluster(context)).conditions[1:]} == {
         "NoAnswer"
     }
-    assert await module.conditions_step(context, [], new=False).probe() == []
+    assert await module.conditions_step(context, new=False).probe() == []

@@ -6,15 +6,16 @@ from dataclasses import replace
 
 import pytest
 
+from core.cluster.context import ClusterContext
 from core.cluster.daemons.reserved_resources import reserved_resources
-from core.cluster.plan.graph import cluster_steps
 from core.cluster.spec.blueprint import Blueprint, Quirks
 from core.cluster.spec.certificates import api_certificate
 from core.cluster.spec.layout import Layout, Node
 from core.cluster.spec.membership import Member
-from core.engine.step import Graph, Step
+from core.engine.step import Step
 from tests.unit.cluster.blueprints import blueprint
 from tests.unit.cluster.conftest import MakeContext, control_plane, gateway, worker
+from tests.unit.cluster.graphs import cluster_graph
 
 GIB = 2**30
 
@@ -62,10 +63,9 @@ def test_a_node_that_gave_pods_everything_goes_on_doing_so() -> None:
     assert reserved_resources(worker(2), Quirks(unreserved=True)) == {}
 
 
-def graph(context: object, *members: Node) -> dict[str, Step]:
+def graph(context: ClusterContext, *members: Node) -> dict[str, Step]:
     etcd_members = [Member(f"id-{node.name}", node.name, f"https://{node.address}:2380") for node in members]
-    steps = Graph.of(cluster_steps(context, lambda node: None, etcd_members)).steps  # type: ignore[arg-type, return-value]
-    return {step.id: step for step in steps}
+    return cluster_graph(context, etcd_members)
 
 
 def needs(steps: dict[str, Step], step: str) -> set[str]:
@@ -93,7 +93,7 @@ def test_a_control_plane_leaves_after_all_others_have_stopped_using_it(make_cont
 
 def test_calicos_controllers_start_beside_a_new_network_and_follow_a_running_one(make_context: MakeContext) -> None:
     context = make_context([control_plane(), worker(2), worker(3)])
-    new = {step.id: step for step in cluster_steps(context, lambda node: None, None)}  # type: ignore[arg-type, return-value]
+    new = cluster_graph(context, None)
     assert not any(need.endswith("/network") for need in needs(new, "alpha/calico"))
     assert "alpha/calico-settings" in needs(new, "alpha/kube-1/network")
     assert "alpha/kube-1/network" in needs(graph(context, control_plane(), worker(2), worker(3)), "alpha/calico")

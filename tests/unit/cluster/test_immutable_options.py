@@ -91,7 +91,7 @@ def test_a_new_cluster_gets_the_widest_free_service_range() -> None:
 
 
 async def test_options_are_stored_once(make_context: MakeContext, store: Store) -> None:
-    step = options_step(make_context([control_plane()]), [])
+    step = options_step(make_context([control_plane()]))
     changes = await step.probe()
     assert changes and not store.values.all("lab", "alpha")
     await step.apply(changes, quiet)

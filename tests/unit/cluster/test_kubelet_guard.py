@@ -9,6 +9,7 @@ import pytest
 
 from core.cluster.volumes import steps
 from core.engine.step import Step
+from core.model.phases import Phase
 from core.support.errors import Trouble
 
 
@@ -19,7 +20,7 @@ async def test_a_loss_after_the_first_probe_holds_the_kubelet_back(monkeypatch: 
     monkeypatch.setattr(steps._ReplaceLost, "_has_kubelet", AsyncMock(return_value=False))
     (context := Mock()).blueprint.layout.node.return_value = SimpleNamespace(name="kube-2")
     losses = steps._ReplaceLost(context, Mock())
-    kubelet = losses.guarding(Step("alpha/kube-2/kubelet", "alpha", "kube-2", "kubelet", "", AsyncMock(), start))
+    kubelet = losses.guarding(Step("alpha/kube-2/kubelet", "alpha", "kube-2", Phase.KUBELET, "", AsyncMock(), start))
 
     assert not await losses.probe() and await losses.probe()
     with pytest.raises(Trouble, match="lacks the data of claim default/ledger"):

@@ -22,4 +22,4 @@ async def test_the_advice_names_the_daemon_that_is_waited_for(
     context = Mock(api=AsyncMock(return_value=Mock(get=AsyncMock(return_value=live))))
     context.step = lambda phase, title, probe, apply, **options: Mock(apply=apply)
     with pytest.raises(Trouble, match=f"`journalctl -u {unit}`"):
-        await readiness.ready_step(context, Mock(), (), relabels=False).apply([], Mock())
+        await readiness.ready_step(context, Mock(), relabels=False).apply([], Mock())

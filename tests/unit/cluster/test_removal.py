@@ -76,5 +76,5 @@ async def test_a_machine_with_a_new_owner_is_not_cleaned_up(
 ) -> None:
     keeper: Any = Keeper(owner)
     context = replace(make_context([control_plane()], [worker(2)], cloud=keeper), connections=keeper, ownership=keeper)
-    await release_machine_step(context, worker(2), []).apply([], quiet)
+    await release_machine_step(context, worker(2)).apply([], quiet)
     assert keeper.cleaned == expected

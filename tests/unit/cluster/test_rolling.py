@@ -9,14 +9,16 @@ from typing import Any
 
 import pytest
 
-from core.cluster.plan.graph import cluster_steps
 from core.cluster.spec.blueprint import Quirks
 from core.cluster.spec.layout import Node
+from core.cluster.spec.update_order import UpdateOrder
 from core.cluster.updates.node_update import needs_drain
-from core.cluster.updates.rolling import RESTARTING, NodeState, UpdateOrder, batch_nodes, observe_update_order
-from core.engine.step import Change, Graph
+from core.cluster.updates.rolling import NodeState, batch_nodes, observe_update_order
+from core.engine.step import Change
 from tests.unit.cluster.conftest import MakeContext, control_plane, gateway, worker
+from tests.unit.cluster.graphs import cluster_graph
 
+RESTARTING = ("machine-settings", "runtime", "balancer", "kubelet", "network", "gateway")
 OTHER = Node("gateway-2", "gateway", 2, "10.0.0.31")
 NODES = [control_plane(), *map(worker, range(2, 7)), gateway(), OTHER]
 
@@ -58,8 +60,7 @@ def test_api_servers_are_changed_one_after_another_and_the_first_node_after_all(
         *(Node(f"control-{number}", "control-plane", number, f"10.0.0.4{number}") for number in (2, 3)),
     ]
     order = UpdateOrder.of([["control-2"], ["kube-1"], ["control-3"], ["kube-2"]])
-    graph = Graph.of(cluster_steps(make_context([*planes, worker(2)]), lambda node: None, None, order))  # type: ignore[arg-type, return-value]
-    steps = {step.id: step for step in graph.steps}
+    steps = cluster_graph(make_context([*planes, worker(2)]), None, order)
     servers = [f"alpha/{name}/control-plane" for name in ("kube-1", "control-2", "control-3")]
     assert [steps[server].behind for server in servers] == [frozenset(), {servers[0]}, {servers[1]}]
     assert steps["alpha/control-2/turn"].behind == set(servers)
@@ -68,8 +69,7 @@ def test_api_servers_are_changed_one_after_another_and_the_first_node_after_all(
 def test_everything_that_restarts_a_daemon_waits_for_the_batch_before(make_context: MakeContext) -> None:
     context = make_context([control_plane(), worker(2), worker(3), gateway()])
     order = UpdateOrder.of([["kube-1"], ["kube-2"], ["gateway-1"]])
-    graph = Graph.of(cluster_steps(context, lambda node: None, None, order))  # type: ignore[arg-type, return-value]
-    steps = {step.id: step for step in graph.steps}
+    steps = cluster_graph(context, None, order)
     for name, ahead in (("kube-2", "kube-1"), ("gateway-1", "kube-2")):
         restarting = [steps[f"alpha/{name}/{phase}"] for phase in RESTARTING if f"alpha/{name}/{phase}" in steps]
         assert {step.behind for step in restarting} == {frozenset({f"alpha/{ahead}/ready"})}

@@ -8,18 +8,18 @@ from typing import Any
 import pytest
 
 from core.cluster.context import ClusterContext
-from core.cluster.plan.graph import cluster_steps
 from core.cluster.spec.layout import Node
 from core.cluster.spec.membership import Member
+from core.cluster.spec.update_order import UpdateOrder
 from core.cluster.spec.versions import INSTALLED
 from core.cluster.updates.installed_versions import resolve_versions
 from core.cluster.updates.removed_apis import removal_notes
-from core.cluster.updates.rolling import RESTARTING, UpdateOrder
-from core.cluster.updates.upgrade import with_upgrade
-from core.engine.step import Graph
+from core.cluster.updates.upgrade import is_upgrade, upgrade_step
 from core.machines.artifacts import version_table
+from core.model.phases import Phase, Trait
 from core.support.errors import Refusal
 from tests.unit.cluster.conftest import MakeContext, control_plane, gateway, worker
+from tests.unit.cluster.graphs import cluster_graph
 
 PLANES = [
     control_plane(),
@@ -74,12 +74,20 @@ async def test_a_cluster_that_is_newer_than_its_document_is_refused(make_context
 def test_all_software_is_changed_after_the_preparation(make_context: MakeContext) -> None:
     context = deployed(make_context, "1.35.12")
     order = UpdateOrder.of([["kube-1"], ["control-2"], ["control-3"], ["kube-2"], ["gateway-1"]])
-    steps = cluster_steps(context, lambda node: None, [], order)  # type: ignore[arg-type, return-value]
-    assert with_upgrade(context, {}, steps) == steps
+    installed = {"kubernetes": "1.35.12"}
+    assert is_upgrade(context, installed) and not is_upgrade(context, {})
+    software = (
+        *Phase.having(Trait.RESTARTS),
+        Phase.ETCD,
+        Phase.CONTROL_PLANE,
+        Phase.NODE_UPDATE,
+        Phase.DNS,
+        Phase.CALICO_CONTROLLERS,
+    )
     needs: dict[str, set[str]] = {}
-    for step in Graph.of(with_upgrade(context, {"kubernetes": "1.35.12"}, steps)).steps:
+    for step in cluster_graph(context, [], order, upgrade_step(context, installed)).values():
         needs[step.id] = {step.id}.union(*(needs[need] for need in step.requires))
-        if step.phase in (*RESTARTING, "etcd", "control-plane", "turn", "dns", "calico"):
+        if step.phase in software:
             assert "alpha/upgrade" in needs[step.id], step.id
 
 

@@ -33,7 +33,7 @@ async def test_etcd_counts_as_started_before_it_stores_data(make_context: MakeCo
     context = connect(make_context([control_plane()]), Machines(kube_1=answers))
     with pytest.raises(Transient):
         # The first changing command fails, as if the run were killed there.
-        await access_control_step(context, "/calico/", []).apply([], quiet)
+        await access_control_step(context, "/calico/").apply([], quiet)
     assert store.values.get("lab", "alpha", ETCD_STARTED) is True
 
 

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 
 from core.engine.policy import Policy
 from core.engine.step import Change, Graph, Report, Step
+from core.model.phases import Phase
 
 Act = Callable[[Report], Awaitable[None]]
 
@@ -44,7 +45,7 @@ class World:
         probe_fails: Iterable[Exception] = (),
         deadline: float = 300.0,
         makes: bool = True,
-        phase: str = "make",
+        phase: Phase = Phase.CREATE,
     ) -> Step:
         """A step that creates its name; each apply (or probe) first raises the next of the given errors."""
         failures, probe_failures = iter(tuple(fails)), iter(tuple(probe_fails))
@@ -65,7 +66,7 @@ class World:
                 self.made.add(name)
 
         needs = frozenset(requires)
-        return Step(name, "alpha", f"m-{name}", phase, f"make {name}", probe, apply, needs, deadline)
+        return Step(name, "alpha", f"m-{name}", phase, f"make {name}", probe, apply, requires=needs, deadline=deadline)
 
 
 def stage(*steps: Step) -> Callable[[Report], Awaitable[Graph]]:

@@ -11,6 +11,7 @@ from core.engine.graph_run import Runner
 from core.engine.journal import Journal
 from core.engine.policy import Policy
 from core.engine.step import Graph, Report, Step
+from core.model.phases import Phase
 from core.store import Store
 from core.support.errors import Unreachable
 from tests.unit.engine.doubles import Time, World
@@ -40,7 +41,7 @@ async def test_a_step_that_exceeds_the_grace_period_is_stopped_and_reported_as_i
         running.cancel()
         await asyncio.Event().wait()
 
-    running = runner(store, world.step("a", act=hang, phase="etcd"), policy=time.policy(grace=0.01))
+    running = runner(store, world.step("a", act=hang, phase=Phase.ETCD), policy=time.policy(grace=0.01))
     result = await running.run()
     assert result.step_results["a"].text == "m-a etcd: was applying 1 change: create thing a"
     last = store.journal.of(1)[-1]
@@ -67,7 +68,7 @@ async def test_a_cancel_ends_the_wait_for_a_retry(store: Store, world: World) ->
     ending = (await running.run()).step_results["a"]
     assert (ending.outcome, ending.text) == (
         "cancelled",
-        "m-a make: failed to apply 1 change: create thing a",
+        "m-a create: failed to apply 1 change: create thing a",
     )
 
 

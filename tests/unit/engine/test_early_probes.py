@@ -7,6 +7,7 @@ from collections.abc import Sequence
 
 from core.engine.run import RunRequest
 from core.engine.step import Change, Report, Step
+from core.model.phases import Phase
 from core.store import Store
 from tests.unit.engine.doubles import Act, Time, World, stage
 from tests.unit.engine.runs import run
@@ -30,7 +31,9 @@ async def test_a_run_without_changes_probes_all_steps_in_parallel(store: Store) 
         async def apply(changes: Sequence[Change], report: Report) -> None:
             raise AssertionError("there is nothing to do")
 
-        return Step(name, "alpha", f"m-{name}", "make", f"make {name}", probe, apply, frozenset(requires), 300.0)
+        return Step(
+            name, "alpha", f"m-{name}", Phase.CREATE, f"make {name}", probe, apply, requires=frozenset(requires)
+        )
 
     async with asyncio.timeout(20):
         result = await run(store, ORDER, [stage(step("a"), step("b", "a"), step("c", "b"))])
@@ -56,7 +59,7 @@ async def test_an_early_probe_is_discarded_after_a_later_change(store: Store, wo
             await asyncio.sleep(0)
         return await plain.probe()
 
-    slow_a = Step("a", "alpha", "m-a", "make", "make a", slow, plain.apply, frozenset(), 300.0)
+    slow_a = Step("a", "alpha", "m-a", Phase.CREATE, "make a", slow, plain.apply)
     result = await run(store, ORDER, [stage(slow_a, world.step("b", "a"), world.step("c", "b"))])
     assert [result.step_results[name].outcome for name in "abc"] == ["done", "unchanged", "done"]
     assert "c" in world.made

@@ -17,6 +17,7 @@ from pathlib import Path
 from core.engine.run import RunRequest
 from tests.unit.engine.runs import run
 from core.store import Store
+from core.model.phases import Phase
 from tests.unit.engine.doubles import World, stage
 
 async def hang(report):
@@ -25,7 +26,7 @@ async def hang(report):
     await asyncio.Event().wait()
 
 world = World()
-steps = stage(world.step("a"), world.step("b", "a", act=hang, phase="etcd"), world.step("c", "b"))
+steps = stage(world.step("a"), world.step("b", "a", act=hang, phase=Phase.ETCD), world.step("c", "b"))
 with Store(Path(sys.argv[1])) as store:
     asyncio.run(run(store, RunRequest("lab", "deploy", "one", owner="ann"), [steps]))
 """

@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from core.engine.plan import plan
 from core.engine.step import Change, Graph, Loss, Report, Step
+from core.model.phases import Phase
 from core.support.errors import Unreachable
 from tests.unit.engine.doubles import World
 
@@ -68,7 +69,7 @@ async def test_a_probe_that_hangs_ends_at_its_deadline() -> None:
     async def untouched(changes: Sequence[Change], report: Report) -> None:
         raise AssertionError("a plan applied something")
 
-    step = Step("a", "alpha", "m-a", "make", "make a", hang, untouched, deadline=0.02)
+    step = Step("a", "alpha", "m-a", Phase.CREATE, "make a", hang, untouched, deadline=0.02)
     assert (await plan(Graph.of([step])))[0].trouble == "the probe did not finish within 0 s"
 
 
@@ -86,6 +87,6 @@ async def test_the_number_of_parallel_probes_is_limited() -> None:
     async def untouched(changes: Sequence[Change], report: Report) -> None:
         raise AssertionError("a plan applied something")
 
-    steps = [Step(str(number), "a", "m", "p", "t", probe, untouched) for number in range(20)]
+    steps = [Step(str(number), "a", "m", Phase.CREATE, "t", probe, untouched) for number in range(20)]
     await plan(Graph.of(steps), limit=3)
     assert most == 3

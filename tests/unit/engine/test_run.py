@@ -13,6 +13,7 @@ from core.engine.lock import acquire, live_holder
 from core.engine.run import Run, RunRequest
 from core.engine.run_socket import follow, request_cancel, request_pause, socket_path
 from core.engine.step import Graph, Report
+from core.model.phases import Phase
 from core.store import Store
 from core.support.errors import Refusal, Trouble
 from tests.unit.engine.doubles import Time, World, stage
@@ -140,7 +141,7 @@ async def test_estimates_come_from_earlier_runs(store: Store, world: World, time
     await run(store, ORDER, [stage(world.step("a", act=take_a_while))], policy=time.policy())
     bus = Bus()
     subscription = bus.subscribe()
-    await run(store, ORDER, [stage(world.step("a"), world.step("x", phase="other"))], bus)
+    await run(store, ORDER, [stage(world.step("a"), world.step("x", phase=Phase.SSH))], bus)
     infos = [step for event in await drained(subscription) if isinstance(event, StageStarted) for step in event.steps]
     assert [(info.id, info.estimate) for info in infos] == [("a", 12.0), ("x", None)]
 
@@ -241,7 +242,7 @@ async def test_a_task_that_is_cancelled_from_outside_still_ends_its_run_properly
     with pytest.raises(asyncio.CancelledError):
         await task
     assert ending(store) == ("cancelled", "deploy failure", True)
-    assert "m-a: make a: cancelled: m-a make: was applying 1 change: create thing a" in texts(store)
+    assert "m-a: make a: cancelled: m-a create: was applying 1 change: create thing a" in texts(store)
 
 
 async def test_a_run_that_lost_its_lock_stops_and_leaves_the_new_holder_alone(

@@ -157,7 +157,7 @@ async def test_a_step_is_failed_at_its_deadline_with_what_it_was_doing(
 
     monkeypatch.setattr("core.engine.execution.asyncio.timeout", kept)
     result = await run_steps(world.step("a", act=hang))
-    assert result.failed[0].text == "nothing moved for 300 s: m-a make: was applying 1 change: create thing a"
+    assert result.failed[0].text == "nothing moved for 300 s: m-a create: was applying 1 change: create thing a"
 
 
 async def test_a_long_step_says_that_it_is_still_running_until_it_ends(

@@ -1,12 +1,12 @@
-"""The cloud's network is created before machines, and ports are opened once they are published."""
+"""The steps for a cloud's network, open ports and security groups."""
 
 from __future__ import annotations
 
 from types import SimpleNamespace
 from typing import Any, cast
 
-from core.engine.step import Change, Step
-from core.environment.cloud_network import cleanup_steps, ports_steps, published_ports, with_network_step
+from core.engine.step import Change
+from core.environment.cloud_network import cleanup_steps, cloud_network_steps, ports_steps, published_ports
 from core.environment.context import EnvironmentContext
 from core.model.schema.providers import OpenStack
 from core.providers.base import ManagesNetwork, OpenPort
@@ -47,34 +47,15 @@ class Cloud:
     former_role_changes = close_former_roles = network_changes
 
 
-def step(phase: str) -> Step:
-    async def probe() -> list[Change]:
-        return []
-
-    async def apply(changes: Any, report: Any) -> None:
-        """Nothing happens."""
-
-    return Step(f"alpha/{phase}", "alpha", "alpha", phase, phase, probe, apply)
-
-
 def test_openstack_manages_its_network() -> None:
     assert isinstance(OpenStackCloud(Marks("lab", "0" * 12, "1" * 12), OpenStack(cloud="c")), ManagesNetwork)
 
 
-def test_only_the_creation_of_machines_waits_for_the_network(store: Store) -> None:
-    steps = with_network_step(context(store, Cloud()), [step("create"), step("pki")])
-    assert {ordered.id: ordered.requires for ordered in steps} == {
-        "lab/ground": frozenset(),
-        "alpha/create": frozenset({"lab/ground"}),
-        "alpha/pki": frozenset(),
-    }
-
-
 def test_a_provider_without_networks_has_no_such_steps(store: Store) -> None:
     plain = context(store, object())
-    assert [ordered.id for ordered in with_network_step(plain, [step("create")])] == ["alpha/create"]
-    assert ports_steps(plain, "alpha", list, []) == []
-    assert cleanup_steps(plain, "alpha", []) == []
+    assert cloud_network_steps(plain) == []
+    assert ports_steps(plain, "alpha", list) == []
+    assert cleanup_steps(plain, "alpha") == []
 
 
 def test_what_is_published_is_what_gateways_have_for_the_pods(store: Store) -> None:
@@ -93,16 +74,14 @@ def test_what_is_published_is_what_gateways_have_for_the_pods(store: Store) -> N
 async def test_ports_are_asked_for_when_the_step_is_probed_not_when_it_is_planned(store: Store) -> None:
     cloud = Cloud()
     desired = [OpenPort(80, "TCP", True)]
-    (only_step,) = ports_steps(context(store, cloud), "alpha", lambda: list(desired), ["web/endpoints"])
-    assert only_step.requires == {"web/endpoints"}
+    (only_step,) = ports_steps(context(store, cloud), "alpha", lambda: list(desired))
     desired.clear()
     assert await only_step.probe() == []
     assert cloud.asked == [("alpha", [])]
 
 
-async def test_a_component_that_left_has_its_groups_removed_after_its_machines(store: Store) -> None:
-    (only_step,) = cleanup_steps(context(store, Cloud()), "alpha", ["alpha/kube-1/delete"])
-    assert only_step.requires == {"alpha/kube-1/delete"}
+async def test_a_component_that_left_has_its_groups_removed(store: Store) -> None:
+    (only_step,) = cleanup_steps(context(store, Cloud()), "alpha")
     assert [change.subject for change in await only_step.probe()] == ["groups of alpha"]
 
 

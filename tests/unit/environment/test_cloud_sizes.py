@@ -4,15 +4,17 @@ from __future__ import annotations
 
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
 from core.cluster.daemons.gateway import balancer_addresses
 from core.engine.step import Step
 from core.environment.applications.workload_contexts import workload_context
-from core.environment.cloud_network import former_roles_steps, with_network_step
+from core.environment.cloud_network import cloud_network_steps, former_roles_steps
 from core.environment.context import EnvironmentContext
 from core.model.environment import Environment
+from core.model.phases import Phase
 from core.model.ports.endpoint import GatewayAddress
 from core.store.store import Store
 from tests.unit.providers.openstack.fakes import MARKS, Report
@@ -44,7 +46,7 @@ async def deploy(store: Store, scene: Scene, **gateways: Any) -> EnvironmentCont
     context = EnvironmentContext(store, Environment.model_validate(document))
     await context.find_machines()
     context.load_components()
-    blueprint, [ground] = context.clusters["alpha"].blueprint, with_network_step(context, [])
+    blueprint, [ground] = context.clusters["alpha"].blueprint, cloud_network_steps(context)
     await run(ground)
     for node in (node for node in blueprint.layout.nodes if node.name not in context.machines):
         await context.cloud.create(context.machine_spec(blueprint.cluster, node), Report())
@@ -92,9 +94,8 @@ async def test_a_shared_address_comes_and_goes_beside_a_users_own_pair(store: St
 async def test_a_control_plane_leaves_the_gateways_group_only_after_the_handover(store: Store, scene: Scene) -> None:
     await deploy(store, scene, count=0)
     before = {*port_of(scene, "kube-1").security_group_ids}
-    [step] = former_roles_steps(await deploy(store, scene, count=1), frozenset({"alpha/former-gateways"}))
+    [step] = former_roles_steps(await deploy(store, scene, count=1), [Mock(phase=Phase.FORMER_GATEWAYS)])
 
-    assert step.requires == {"alpha/former-gateways", "lab/ground"}
     assert await run(step) == ["security groups of kube-1"]
     [left] = before - {*port_of(scene, "kube-1").security_group_ids}
     assert scene.project.rows["security_group"][left].name == MARKS.name("alpha", "gateway")

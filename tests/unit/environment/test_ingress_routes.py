@@ -12,6 +12,7 @@ import pytest
 
 from core.engine.step import Step
 from core.environment.steps import ingress_routes
+from core.model.phases import Phase
 from core.model.schema.pod import KubernetesPod
 from core.server.settings import ServerSettings
 from core.server.tls import Certificate
@@ -29,7 +30,7 @@ def tls(tmp_path: Path) -> ssl.SSLContext:
     return Certificate(tmp_path, ServerSettings()).context
 
 
-async def apply(phase: str, forward_port: AsyncMock) -> None:
+async def apply(phase: Phase, forward_port: AsyncMock) -> None:
     gateway = Mock()
     cluster = Mock(boot_ids={gateway.name: ""}, connect=AsyncMock(return_value=Mock(forward_port=forward_port)))
     cluster.blueprint.layout.of.return_value = [gateway]
@@ -39,7 +40,7 @@ async def apply(phase: str, forward_port: AsyncMock) -> None:
     forward_port.assert_awaited_once()
 
 
-async def apply_with(phase: str, responses: Iterator[bytes], tls: ssl.SSLContext) -> None:
+async def apply_with(phase: Phase, responses: Iterator[bytes], tls: ssl.SSLContext) -> None:
     async def respond(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         if b"Host: shop.test\r\n" in await reader.read(1024):
             writer.write(next(responses))
@@ -49,8 +50,8 @@ async def apply_with(phase: str, responses: Iterator[bytes], tls: ssl.SSLContext
         await apply(phase, AsyncMock(return_value=server.sockets[0].getsockname()[1]))
 
 
-@pytest.mark.parametrize(("phase", "left"), [("ready", 4), ("endpoints", 2)])
-async def test_both_replicas_must_pass_requests_on(phase: str, left: int, tls: ssl.SSLContext) -> None:
+@pytest.mark.parametrize(("phase", "left"), [(Phase.APPLICATION_READY, 4), (Phase.ENDPOINTS, 2)])
+async def test_both_replicas_must_pass_requests_on(phase: Phase, left: int, tls: ssl.SSLContext) -> None:
     await apply_with(phase, responses := iter([OWN, NO_REPLICA, NO_ROUTE, *[OWN] * 5]), tls)
     assert len(list(responses)) == left
 
@@ -59,6 +60,6 @@ async def test_a_gateway_that_cannot_be_asked_fails_no_step(monkeypatch: pytest.
     async def stay_silent(*_: object) -> None:
         await asyncio.Event().wait()
 
-    await apply("ready", AsyncMock(side_effect=Unreachable("no route")))
+    await apply(Phase.APPLICATION_READY, AsyncMock(side_effect=Unreachable("no route")))
     monkeypatch.setattr(ingress_routes, "_TIMEOUT", 0.01)
-    await apply("ready", AsyncMock(side_effect=stay_silent))
+    await apply(Phase.APPLICATION_READY, AsyncMock(side_effect=stay_silent))

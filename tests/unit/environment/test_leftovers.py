@@ -6,6 +6,8 @@ from core.cluster.context import ETCD_STARTED
 from core.cluster.spec.pki import Pki
 from core.engine.step import Graph
 from core.environment.context import EnvironmentContext
+from core.environment.order.deployment import DEPLOYMENT_RULES
+from core.environment.order.rule import ordered
 from core.environment.plan.leftovers import removed_components
 from core.environment.plan.removal import removed_component_steps
 from core.model.document import parse
@@ -25,7 +27,7 @@ async def test_a_gone_cluster_is_forgotten_after_its_machines(store: Store) -> N
     store.machines.upsert(MachineRecord("lab", "beta", "beta-1", "worker", 1))
     Pki(context.keys / "clusters" / "beta").make_authority("ca", "kubernetes-ca")
     store.values.set("lab", "beta", ETCD_STARTED, True)
-    graph = Graph.of(removed_component_steps(context))
+    graph = ordered(context, [*removed_component_steps(context)], DEPLOYMENT_RULES)
     last = graph.steps[-1]
     assert (last.id, last.requires) == ("beta/forget", frozenset({"beta/beta-1/delete"}))
     await last.apply(await last.probe(), quiet)

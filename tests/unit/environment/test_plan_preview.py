@@ -11,6 +11,7 @@ from core.engine.plan import PlannedStep
 from core.engine.step import Change, Report, Step
 from core.model.document import parse
 from core.model.environment import Environment
+from core.model.phases import Phase
 
 
 def environment(workers: int) -> Environment:
@@ -22,7 +23,7 @@ components:
 """)
 
 
-def planned(id: str, target: str, phase: str, *changes: Change, trouble: str = "") -> PlannedStep:
+def planned(id: str, target: str, phase: Phase, *changes: Change, trouble: str = "") -> PlannedStep:
     async def probe() -> Sequence[Change]:
         return changes
 
@@ -45,8 +46,8 @@ def test_machines_are_worked_on_beside_each_other() -> None:
 
 
 def test_the_votes_before_and_after_are_told() -> None:
-    preview = preview_of(environment(4), environment(2), [planned("x", "kube-5", "create", CREATE)], {"create": 3.0},
-                         simulated=True)  # fmt: skip
+    steps = [planned("x", "kube-5", Phase.CREATE, CREATE)]
+    preview = preview_of(environment(4), environment(2), steps, {"create": 3.0}, simulated=True)
     quorum = preview.quorums[0]
     assert (quorum.voters_before, quorum.voters_after, quorum.tolerates_before, quorum.tolerates_after) == (3, 5, 1, 2)
     assert quorum.joining == ("kube-4", "kube-5")
@@ -57,9 +58,9 @@ def test_the_votes_before_and_after_are_told() -> None:
 
 def test_a_smaller_quorum_and_what_could_not_be_seen_are_risks() -> None:
     steps = [
-        planned("x", "kube-4", "delete", DELETE),
-        planned("y", "kube-2", "etcd", trouble="no answer"),
-        planned("z", "kube-3", "etcd"),
+        planned("x", "kube-4", Phase.DELETE_MACHINE, DELETE),
+        planned("y", "kube-2", Phase.ETCD, trouble="no answer"),
+        planned("z", "kube-3", Phase.ETCD),
     ]
     preview = preview_of(environment(1), environment(4), steps, {}, simulated=False)
     assert [step.id for step in preview.steps] == ["x", "y"]
@@ -71,13 +72,13 @@ def test_a_smaller_quorum_and_what_could_not_be_seen_are_risks() -> None:
 
 
 def test_a_step_s_advice_is_a_risk() -> None:
-    step = replace(planned("x", "alpha", "upgrade", CREATE), advice=("an API ends",))
+    step = replace(planned("x", "alpha", Phase.PREPARE_UPGRADE, CREATE), advice=("an API ends",))
     preview = preview_of(environment(2), environment(2), [step], {}, simulated=False)
     assert preview.risks == ("an API ends",)
 
 
 def test_a_secret_s_difference_is_never_told() -> None:
     secret = Change("create", "token", before="", after="very secret", secret=True)
-    preview = preview_of(environment(2), None, [planned("x", "kube-1", "pki", secret)], {}, simulated=False)
+    preview = preview_of(environment(2), None, [planned("x", "kube-1", Phase.AUTHORITIES, secret)], {}, simulated=False)
     assert preview.steps[0].changes[0].diff == ()
     assert preview.quorums[0].voters_before == 0

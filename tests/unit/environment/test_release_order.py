@@ -7,9 +7,10 @@ import json
 
 import pytest
 
-from core.engine.step import Graph
 from core.environment.context import EnvironmentContext
-from core.environment.plan.graph import component_steps
+from core.environment.order.deployment import DEPLOYMENT_RULES
+from core.environment.order.rule import ordered
+from core.environment.plan.graph import declared_steps
 from core.model.document import parse
 from core.store.store import Store
 from tests.releases import Part, manifest, release
@@ -27,9 +28,9 @@ def awaited(store: Store, components: list[Part], *, required: bool = False) -> 
     """For each step, all steps that must end before it, or those that must succeed."""
     document = {"environment": "lab", "provider": {"kind": "kubeconfig", "context": "dev"}, "components": components}
     context = EnvironmentContext(store, parse(json.dumps(document)))
-    steps = asyncio.run(component_steps(context))
+    steps = asyncio.run(declared_steps(context))
     earlier: dict[str, set[str]] = {}
-    for step in Graph.of(steps).steps:
+    for step in ordered(context, steps, DEPLOYMENT_RULES).steps:
         direct = step.requires if required else step.dependencies
         earlier[step.id] = set(direct).union(*(earlier[step_id] for step_id in direct))
     return earlier

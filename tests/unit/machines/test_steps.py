@@ -12,6 +12,7 @@ from core.machines.ssh.connection import Connection
 from core.machines.ssh.connections import Connections
 from core.machines.state import DesiredState, File
 from core.machines.steps import Verify, machine_step
+from core.model.phases import Phase
 from core.support.errors import Trouble, Unknown
 from tests.unit.machines.programs import table
 from tests.unit.machines.sshd import Sshd
@@ -37,9 +38,8 @@ class Bench:
             id="alpha/m1/hello",
             component="alpha",
             machine="m1",
-            phase="hello",
+            phase=Phase.SYSTEM,
             title="greet m1",
-            requires=frozenset({"alpha/m1/ssh"}),
             desired=self.desired,
             machines=self.machines,
             artifacts=self.artifacts,
@@ -64,8 +64,8 @@ async def test_a_step_is_unchanged_after_it_was_applied(bench: Bench) -> None:
     assert changes == [Change("create", f"file {bench.file.path}", after="hello\n")]
     await step.apply(changes, quiet)
     assert await step.probe() == []
-    assert (step.id, step.target, step.deadline, step.requires) == (
-        "alpha/m1/hello", "m1", 7, frozenset({"alpha/m1/ssh"}),
+    assert (step.id, step.target, step.deadline) == (
+        "alpha/m1/hello", "m1", 7,
     )  # fmt: skip
 
 

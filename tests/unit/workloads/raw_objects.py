@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from core.engine.step import Change, Graph
+from core.engine.step import Change
 from core.model.schema.declaration import Declaration
 from core.workloads.manifests.steps import manifest_steps
+from tests.ordering import in_order
 from tests.unit.workloads.world import World
 
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
@@ -28,12 +29,12 @@ def declare(*manifests: Object, name: str = "base", others: list[Object] | None 
 
 
 async def plan(world: World, declaration: Declaration) -> list[Change]:
-    steps = Graph.of(manifest_steps(world.site(declaration), frozenset())).steps
+    steps = in_order(manifest_steps(world.site(declaration)), declaration).steps
     return [change for step in steps for change in await step.probe()]
 
 
 async def deploy(world: World, declaration: Declaration) -> None:
-    for step in Graph.of(manifest_steps(world.site(declaration), frozenset())).steps:
+    for step in in_order(manifest_steps(world.site(declaration)), declaration).steps:
         if changes := await step.probe():
             await step.apply(changes, world.report)
             assert not await step.probe(), f"{step.id} does not hold after it was applied"

@@ -85,7 +85,7 @@ async def test_it_stays_the_same_until_the_last_component_has_left(world: World)
 async def test_another_namespace_loses_the_claims_and_says_why(world: World) -> None:
     await settle(world, raw("base", "team", CLAIM))
     moved = raw("base", "crew", CLAIM)
-    [loss] = await losses_of(manifest_steps(world.site(declare(moved)), frozenset())[1])
+    [loss] = await losses_of(manifest_steps(world.site(declare(moved)))[1])
     assert loss.name == "alpha/team/data"
     assert "the document has it only in namespace crew" in loss.text
     await settle(world, moved)
@@ -112,7 +112,7 @@ async def test_a_binding_to_accounts_that_are_created_elsewhere_is_warned_of(
     objects = binding, {"apiVersion": "v1", "kind": "ServiceAccount"}
     component = raw("argo", namespace, *(manifest | {"metadata": {"name": "server"}} for manifest in objects))
     world.exists = False
-    step = manifest_steps(world.site(declare(component)), frozenset())[1]
+    step = manifest_steps(world.site(declare(component)))[1]
     assert step.advice is not None
     advice = await step.advice()
     assert len(advice) == warnings

@@ -180,7 +180,7 @@ async def test_a_missing_cluster_is_not_contacted(world: World) -> None:
 async def test_a_kind_that_has_just_gone_holds_up_no_removal(world: World) -> None:
     await deploy(world, declare({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "team"}}))
     world.api.faults.append(Fault("GET", "widgets", 404, times=99))
-    removal, *_ = manifest_steps(world.site(declare()), frozenset())
+    removal, *_ = manifest_steps(world.site(declare()))
     assert await losses_of(removal) == ()
     await deploy(world, declare())
     assert "/api/v1/namespaces/team" not in world.api.objects

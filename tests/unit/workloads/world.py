@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from core.engine.step import Change, Graph, Level
+from core.engine.step import Change, Level
 from core.kube.client.api import Cluster
 from core.model.ports.endpoint import Endpoint, GatewayAddress
 from core.model.schema.declaration import Declaration
@@ -16,6 +16,7 @@ from core.store.vault import Vault
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.steps import pod_steps
 from core.workloads.variables import ValueSources
+from tests.ordering import in_order
 from tests.unit.kube.fake_api import FakeApi
 
 Object = dict[str, Any]
@@ -91,14 +92,14 @@ class World:
 
     async def plan(self, declaration: Declaration) -> dict[str, list[Change]]:
         """The changes of all steps that have any."""
-        steps = Graph.of(pod_steps(self.site(declaration))).steps
+        steps = in_order(pod_steps(self.site(declaration)), declaration).steps
         by_step = {step.id: list(await step.probe()) for step in steps}
         return {step: changes for step, changes in by_step.items() if changes}
 
     async def deploy(self, declaration: Declaration, patience: float = 20) -> list[str]:
         """Apply all steps with changes, like the engine, and return their ids."""
         applied = []
-        for step in Graph.of(pod_steps(self.site(declaration), timeout=patience)).steps:
+        for step in in_order(pod_steps(self.site(declaration), timeout=patience), declaration).steps:
             if changes := await step.probe():
                 await step.apply(changes, self.report)
                 applied.append(step.id)

@@ -8,6 +8,7 @@ from typing import Any, cast
 import pytest
 
 from core.engine.step import Step
+from core.model.phases import Phase
 from core.model.schema.providers import OpenStack
 from core.providers.machine_context import MachineContext, Node
 from core.providers.openstack.client.calls import Calls
@@ -28,10 +29,10 @@ def step(cloud: object) -> Step:
     async def connect(node: Node) -> Silent:
         return Silent()
 
-    def made(phase: str, title: str, probe: Any, apply: Any, **_: object) -> Step:
-        return Step(phase, "alpha", "kube-2", phase, title, probe, apply)
+    def made(phase: Phase, title: str, probe: Any, apply: Any, **_: object) -> Step:
+        return Step(phase.key, "alpha", "kube-2", phase, title, probe, apply)
 
-    context = SimpleNamespace(cloud=cloud, connect=connect, id=lambda *_: "create", step=made)
+    context = SimpleNamespace(cloud=cloud, connect=connect, step=made)
     return ssh_step(cast("MachineContext", context), Node("kube-2", "worker", 1))
 
 

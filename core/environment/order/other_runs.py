@@ -1,0 +1,51 @@
+"""The order of the runs, or stages of runs, that are no deployment. `deployment` says how to read a rule."""
+
+from __future__ import annotations
+
+from core.environment.order import node_filters as on
+from core.environment.order import sequences
+from core.environment.order.rule import BEHIND, REQUIRES, Only, Rule
+from core.model.phases import Extent
+from core.model.phases import Phase as P
+
+# fmt: off
+REPLACEMENT_RULES = (
+    Rule(P.MOVE_VOLUMES, REQUIRES, P.DRAIN, "The pods go first."),
+    Rule(P.STOP_API_SERVER, REQUIRES, P.MOVE_VOLUMES, "Its kubelet needs it to stop the pods that have volumes."),
+    Rule(P.LEAVE_ETCD, REQUIRES, (P.MOVE_VOLUMES, P.STOP_API_SERVER), "The machine's API server uses this member."),
+    Rule(P.DELETE_NODE, REQUIRES, P.LEAVE_ETCD, "The node goes only when its data and its vote are gone."),
+    Rule(P.FREE_POD_ADDRESSES, REQUIRES, P.DELETE_NODE, "Until then, its pods may have these addresses."),
+    Rule(P.DELETE_MACHINE, REQUIRES, (P.LEAVE_ETCD, P.FREE_POD_ADDRESSES),
+         "While the machine's record exists, a killed run goes on."),
+    Rule((P.DRAIN, P.MOVE_VOLUMES), REQUIRES, P.DELETE_MACHINE,
+         "etcd takes one change of its members at a time.", pairs=sequences.dead_nodes),
+)
+"""The removal of machines whose nodes stay declared; a deployment follows, and creates them again."""
+
+DESTRUCTION_RULES = (
+    Rule(P.DELETE_MACHINE, REQUIRES, P.LAST_SNAPSHOT,
+         "Any machine may be the jump host for the others.", across=Extent.ENVIRONMENT),
+    Rule(P.REMOVE_OBJECTS, REQUIRES, P.REMOVE_PODS, "Pods may use the objects of manifests and releases."),
+    Rule(P.REMOVE_CLAIMS, REQUIRES, P.REMOVE_OBJECTS, "Kubernetes keeps a claim for as long as a pod uses it."),
+    Rule(P.REMOVE_PULL_SECRET, REQUIRES, P.REMOVE_CLAIMS, "A release's hooks may need it until the end."),
+    Rule(P.REMOVE_NAMESPACE, REQUIRES, P.REMOVE_PULL_SECRET, "The namespace goes only if nothing is left in it."),
+    Rule(P.REMOVE_THE_REST, REQUIRES, (P.DELETE_MACHINE, P.REMOVE_NAMESPACE),
+         "It moves the keys to the trash, which the other steps need."),
+)
+
+_PREPARATIONS = (P.SSH, P.DOWNLOAD_PACKAGES)
+_CHANGES = (P.UPGRADE_PACKAGES, P.REBOOT)
+
+UPKEEP_RULES = (
+    Rule(P.DOWNLOAD_PACKAGES, REQUIRES, P.SSH, "That step checks that the machine is ours."),
+    Rule((P.NODE_UPDATE, _CHANGES), REQUIRES, _PREPARATIONS, "What disturbs nothing comes first."),
+    Rule(P.NODE_UPDATE, REQUIRES, Only(_PREPARATIONS, on.reachable),
+         "No node is drained until every machine that answers has its upgrades.", across=Extent.COMPONENT),
+    Rule(_CHANGES, REQUIRES, P.NODE_UPDATE, "That step marks the node, and drains it."),
+    Rule(P.REBOOT, REQUIRES, P.UPGRADE_PACKAGES, "The upgrades say whether the machine needs a reboot."),
+    Rule((P.NODE_READY, P.HOST_READY), REQUIRES, P.REBOOT, "It waits until the machine serves again."),
+    Rule((P.NODE_UPDATE, _CHANGES, P.NODE_READY), BEHIND, P.NODE_READY,
+         "No batch follows one that stays away.", pairs=sequences.batches),
+    Rule(P.SPREAD_REPLICAS, REQUIRES, P.NODE_READY, "It evicts pods, which only a sound cluster can afford."),
+)
+"""`update-system` and `reboot`."""
