@@ -18,7 +18,7 @@ class NotAccepted(Refusal):
     """Something would be lost permanently, and the user has not accepted that."""
 
     losses: tuple[Loss, ...] = ()
-    """What a restore or a recovery would lose; for other runs, `RunsApi.losses` says that."""
+    """The losses of a restore or a recovery; those of other runs come from `RunsApi.losses`."""
 
 
 @dataclass(frozen=True, slots=True)

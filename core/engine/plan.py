@@ -13,9 +13,9 @@ from core.support.redact import redact
 
 @dataclass(frozen=True, slots=True)
 class PlannedStep:
-    """A step with the changes found by its probe, its advice and its losses; `trouble` says why one failed.
+    """A step with the changes found by its probe, its advice and its losses.
 
-    `refused` is true if that was a `Refusal`.
+    `trouble` says why one of these could not be determined; `refused` is true if the cause was a `Refusal`.
     """
 
     step: Step

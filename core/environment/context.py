@@ -194,7 +194,7 @@ class EnvironmentContext:
         return replace(self.keyless_spec(component, node), login_key=login_key(self.keys))
 
     def keyless_spec(self, component: MachineOwner, node: Node) -> MachineSpec:
-        """The spec of a machine for checks."""
+        """The spec of a machine without a login key, which is enough for checks."""
         unwanted = unwanted_machines(self.store, self.name, component.name, self.replacing)
         fenced = fenced_hosts(self.store, self.name, component.name) or {}
         return MachineSpec(

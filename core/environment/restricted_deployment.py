@@ -1,7 +1,7 @@
 """Deployments that keep an environment as it is installed: the same versions, the same machines, nothing removed.
 
-Others keep only the versions, of the nodes that an upgrade has not chosen yet. Every run but a deployment leaves
-applications as they are.
+An upgrade of chosen nodes keeps only the versions of the other nodes. Every run but a deployment leaves applications as
+they are.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ _ONLY = "only"
 
 @dataclass(frozen=True, slots=True)
 class AsInstalled:
-    """What such a deployment may do besides updating certificates, keys and settings on the clusters' machines.
+    """Marks a run that keeps the installed versions, and updates certificates, keys and settings on the nodes.
 
     With `rebuild`, machines that are gone are created again, with what their applications need for that.
     """
@@ -171,7 +171,7 @@ def _warning(text: str) -> list[Change]:
 
 
 def _warning_once(environment: str, step: Step, probe: Callable[[], Awaitable[Sequence[Change]]]) -> Step:
-    """The step with a probe that may return a `_warning`, which is then all that it does."""
+    """The step with this `probe`; if the probe returns a `_warning`, the step only reports that, once."""
     warned = False
 
     async def probe_until_warned() -> Sequence[Change]:

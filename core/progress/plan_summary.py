@@ -1,6 +1,6 @@
-"""What a plan comes to: what is created, changed, restarted, removed and lost.
+"""The summary of a plan: what is created, changed, restarted, removed and lost.
 
-It follows from the steps alone, so the plans that a server has stored have it too.
+The summary follows from the steps alone, so the plans that a server has stored have one too.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ class _Effect(NamedTuple):
 
 
 def plan_summary(steps: Sequence[PlanStep]) -> dict[Verb, str]:
-    """A phrase for each verb; that nothing is created, restarted or lost is said as well."""
+    """The summary as a phrase for each verb; it also says if nothing is created, restarted or lost."""
     effects = list(dict.fromkeys(_effects(steps)))
     nothing = _NOTHING_KNOWN if any(step.trouble for step in steps) else NOTHING
     phrases = {verb: _phrase([effect for effect in effects if effect.verb == verb]) for verb in get_args(Verb)}
@@ -64,7 +64,7 @@ def machines_first(steps: Sequence[PlanStep]) -> list[PlanStep]:
 
 
 def _effects(steps: Sequence[PlanStep]) -> Iterator[_Effect]:
-    """What is set up in a new cluster, or on a machine that comes or goes, is not listed."""
+    """The effects of the steps, except the details of a new cluster or of a machine that comes or goes."""
     machines, clusters = list(_on_machines(steps)), [step.component for step in steps if _founds_cluster(step)]
     whole = {effect.machine for effect in machines if effect.verb != "Restarts"}
     yield from machines
@@ -106,7 +106,10 @@ def _founds_cluster(step: PlanStep) -> bool:
 
 
 def _is_undecided(step: PlanStep) -> bool:
-    """A step whose changes depend on a machine that does not exist yet only says that it creates its title."""
+    """Whether the step's changes depend on a machine that does not exist yet.
+
+    The plan then has the change "create" with the step's title as its subject.
+    """
     return any((change.action, change.subject) == ("create", step.title) for change in step.changes)
 
 
@@ -147,7 +150,7 @@ def _on_infrastructure(step: PlanStep, change: PlanChange) -> _Effect | None:
 
 
 def _phrase(effects: Sequence[_Effect]) -> str:
-    """Things that concern the same machines are named together."""
+    """The effects as one phrase, in which subjects on the same machines are named together."""
     machines_of: dict[str, list[str]] = {}
     for effect in effects:
         machines_of.setdefault(effect.subject, []).append(effect.machine)

@@ -59,12 +59,12 @@ class LastBackup:
     snapshots: dict[str, float] = field(default_factory=dict)
 
     def backup_of(self, components: Iterable[str]) -> float | None:
-        """Since when each of these has been in a backup; None if one never was."""
+        """The time since which each of these components has been in a backup; None if one never was."""
         oldest = min((self.components.get(name, 0) for name in components), default=0)
         return max(self.backup or 0, oldest) or None
 
     def snapshot_of(self, clusters: Iterable[str]) -> float | None:
-        """The same for snapshots."""
+        """The time since which each of these clusters has been in a snapshot; None if one never was."""
         return min((self.snapshots.get(name, 0) for name in clusters), default=0) or None
 
 
@@ -86,7 +86,10 @@ class BackupsApi(Protocol):
     """
 
     async def last_backup(self, environment: str) -> LastBackup:
-        """From the journal and the names of snapshots. Raises `Refusal` on a server of 0.3.0."""
+        """The times of the newest backups and snapshots, from the journal and the names of snapshots.
+
+        Raises `Refusal` on a server of 0.3.0.
+        """
         ...
 
     async def directories(self, environment: str) -> Sequence[Location]:

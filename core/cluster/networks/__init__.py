@@ -14,7 +14,7 @@ from core.cluster.networks.protocol import Network
 from core.cluster.spec.blueprint import Blueprint
 
 NETWORKS: Mapping[str, Network] = {"calico": Calico(), "flannel": Flannel(), "none": CustomNetwork()}
-"""By the field `network`."""
+"""The pod networks by the value of a cluster's field `network`."""
 
 
 def network_of(blueprint: Blueprint) -> Network:

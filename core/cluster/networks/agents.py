@@ -37,7 +37,7 @@ def installs_cni(pod_spec: Object) -> bool:
 
 
 async def find_agents(api: Cluster, node: str = "") -> Agents:
-    """The agents on one node, or on all."""
+    """The network's agents on one node, or on all nodes."""
     daemon_sets: Sequence[Object] = await api.list("/apis/apps/v1/daemonsets", dict)
     owners = [live["metadata"] for live in daemon_sets if installs_cni(live["spec"]["template"]["spec"])]
     uids, pods = {owner["uid"] for owner in owners}, list[PodRow]()

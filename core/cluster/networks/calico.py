@@ -75,18 +75,24 @@ class Calico(Network):
         return output.split()
 
     async def forget(self, context: ClusterContext, node: Node) -> None:
-        """calicoctl also releases the node's address blocks and its tunnel's address."""
+        """Delete the node from Calico; calicoctl also releases the node's address blocks and its tunnel's address."""
         await run_calicoctl(context, f"delete node {node.name} --skip-not-exists", check=True)
 
     async def before_registration(self, connection: Connection) -> Sequence[str]:
-        """Without a restart, calico-node would restore its node only after up to a minute."""
+        """Remove the tunnel of a running calico-node, and return its unit for a restart.
+
+        Without a restart, calico-node would restore its node only after up to a minute.
+        """
         if (await connection.run(f"systemctl is-active {_UNIT}", check=False)).status:
             return ()
         await _remove_tunnel(connection)
         return (_UNIT,)
 
     async def after_restore(self, context: ClusterContext, member: Connection, report: Report) -> Mapping[str, str]:
-        """On a node that joined after the snapshot, calico-node waits for the kubelet; `network_step` says why."""
+        """End the sandboxes that the restored Calico lacks, and return commands that stop calico-node on newer nodes.
+
+        On a node that joined after the snapshot, calico-node waits for the kubelet; `network_step` says why.
+        """
         await end_unknown_sandboxes(context, member, report)
         keys = (await etcdctl(member, f"get --prefix --keys-only {CALICO_NODES}")).split()
         nodes = (*context.blueprint.layout.nodes, *context.blueprint.layout.leaving)

@@ -39,7 +39,10 @@ async def _known_sandboxes(member: Connection) -> dict[str, list[str]]:
 
 
 async def _end_on(context: ClusterContext, node: Node, known: list[str], report: Report) -> None:
-    """A failure is only a warning: one broken node must not keep the control planes stopped."""
+    """End the sandboxes on a node that are not among the `known` ones.
+
+    A failure is only a warning: one broken node must not keep the control planes stopped.
+    """
     try:
         completed = await (await context.connect(node)).run(_SCRIPT, stdin="\n".join(known), timeout=120)
     except Trouble as trouble:

@@ -64,7 +64,7 @@ async def run_calicoctl(
 
 
 def settings_step(context: ClusterContext, *, first: bool) -> Step:
-    """Write the configuration of Calico's controllers before they start; if it is `first`, it installs calicoctl."""
+    """The step that writes the configuration of Calico's controllers; with `first`, it also installs calicoctl."""
 
     async def lacks_calicoctl() -> bool:
         try:

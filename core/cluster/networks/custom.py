@@ -28,14 +28,20 @@ from core.machines.state import DesiredState, File, combine
 from core.support.errors import Trouble
 
 _MARK = f"{FOLDER}/custom"
-"""Written once, before any pod runs: a machine that is released loses the CNI configurations that are newer."""
+"""A marker file, written once before any pod runs. A released machine loses the CNI configurations that are newer."""
 
 _FORGET_SUBNET = f"rm -f {SUBNET_FILE}; ip link delete cni0"
-"""A node that registers again gets another range. The bridge plug-in then refuses every pod while its bridge has the
-former address (containernetworking/plugins, plugins/main/bridge, `ensureAddr`)."""
+"""The command that removes a node's former pod range, as a node that registers again gets another one.
+
+The bridge plug-in refuses every pod while its bridge has the former address (containernetworking/plugins,
+plugins/main/bridge, `ensureAddr`).
+"""
 
 _STOP_FLANNEL = "crictl ps --quiet --name kube-flannel | xargs -r crictl stop"
-"""A running Flannel does not notice that a restore gave another node its former range; the kubelet starts it again."""
+"""The command that stops Flannel's container, which the kubelet starts again.
+
+A running Flannel does not notice that a restore gave another node its former range.
+"""
 
 _ANSWER_SECONDS = 4.0
 
@@ -48,7 +54,10 @@ class CustomNetwork(Network):
         return combine([bridge_state(blueprint, node), DesiredState(files=(mark,))])
 
     async def problem(self, context: ClusterContext, node: Node) -> str:
-        """Just after a reboot, Kubernetes still has the pods' status from before it."""
+        """Why the network's pods do not run on a node, empty if they do.
+
+        The machine is asked too: just after a reboot, Kubernetes still has the pods' status from before it.
+        """
         agents = await find_agents(await context.api(), node.name)
         if problem := agents.problem(node.name):
             return problem
@@ -82,7 +91,10 @@ async def _is_running(connection: Connection, pod: PodRow) -> bool:
 
 
 async def _gateway_problems(context: ClusterContext) -> dict[str, str]:
-    """HAProxy connects to pods from the gateway's machine; those of the DNS show whether that works."""
+    """By gateway, why it cannot reach pods on other nodes; empty if it can.
+
+    HAProxy connects to pods from the gateway's machine; the DNS pods show whether that works.
+    """
     pods = await (await context.api()).list(paths.pods("kube-system"), PodRow, labels=paths.selector(DNS_APP))
     serving = [pod for pod in pods if pod_ready(pod) and not pod.metadata.deletion_timestamp]
 
@@ -105,6 +117,6 @@ async def _answers(context: ClusterContext, node: Node, pod: PodRow) -> bool:
 
 
 async def _stored_node(member: Connection, node: Node) -> bytes:
-    """The Node as protobuf, which has texts as they are; no API server runs during a restore."""
+    """The Node object from etcd, as no API server runs during a restore. It is protobuf, with strings unchanged."""
     answer = json.loads(await etcdctl(member, f"get /registry/minions/{node.name} -w json"))
     return b"".join(base64.b64decode(entry["value"]) for entry in answer.get("kvs", ()))

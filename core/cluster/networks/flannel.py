@@ -60,7 +60,7 @@ class Flannel(Network):
         return await flanneld_problem(await context.connect(node))
 
     async def health(self, context: ClusterContext) -> NetworkHealth:
-        """A ready flanneld has already announced its subnet."""
+        """The state of flanneld on each node. That is enough, as a ready flanneld has already announced its subnet."""
 
         async def observe(node: Node) -> tuple[str, str]:
             try:
@@ -80,7 +80,10 @@ class Flannel(Network):
             await etcdctl(await context.voter(), f"del '{key}'")
 
     async def after_restore(self, context: ClusterContext, member: Connection, report: Report) -> Mapping[str, str]:
-        """Machines keep the subnets that their pods are in: flanneld would prefer a lease (`tryAcquireLease`)."""
+        """Delete the restored leases that contradict the subnets which the machines' pods are in.
+
+        flanneld would prefer such a lease to the subnet in use (`tryAcquireLease`).
+        """
         subnets = {context.blueprint.address(node): subnet for node, subnet in await flannel_subnets(context)}
         for key in outdated_leases(await _leases(member), subnets):
             await etcdctl(member, f"del '{key}'")
@@ -153,10 +156,10 @@ def read_leases(fields: str) -> dict[str, str]:
 
 
 def _configuration_step(context: ClusterContext) -> Step:
-    """Write the configuration, which every flanneld waits for, and remove leases of addresses that no machine has.
+    """The step that writes Flannel's configuration, and removes the leases of addresses that no machine has.
 
-    A machine with a new address gets its previous subnet only if nobody leases it (flannel,
-    pkg/subnet/etcd/local_manager.go, tryAcquireLease).
+    Every flanneld waits for the configuration. A machine with a new address gets its previous subnet only if nobody
+    leases it (flannel, pkg/subnet/etcd/local_manager.go, tryAcquireLease).
     """
     configuration = flannel_configuration(context.blueprint)
 

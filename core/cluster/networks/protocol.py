@@ -40,7 +40,7 @@ class Network(Protocol):
     runs_in_pods: bool = False
 
     def preparation(self, blueprint: Blueprint, node: Node) -> DesiredState:
-        """What a machine needs before any daemon starts."""
+        """The state that the network needs on a machine before any daemon starts."""
         return DesiredState()
 
     def state(self, blueprint: Blueprint, node: Node) -> DesiredState:
@@ -48,7 +48,7 @@ class Network(Protocol):
         return DesiredState()
 
     def access_objects(self) -> list[Manifest]:
-        """The RBAC rules of its programs on the machines."""
+        """The RBAC rules of the network's programs on the machines."""
         return []
 
     def steps(self, context: ClusterContext) -> list[Step]:
@@ -59,7 +59,7 @@ class Network(Protocol):
         """Why the network does not run on a machine, empty if it does. Raises `Unreachable`."""
 
     async def health(self, context: ClusterContext) -> NetworkHealth:
-        """The state on all declared nodes."""
+        """The network's state on all declared nodes."""
 
     async def keys_of(self, context: ClusterContext, node: Node) -> list[str]:
         """The keys in etcd that hold addresses for a node."""

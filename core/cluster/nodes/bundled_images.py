@@ -29,7 +29,7 @@ _PINNED = "io.cri-containerd.pinned"
 
 
 def bundled_images_step(context: ClusterContext, node: Node, bundle: Bundle, images: Sequence[str]) -> Step:
-    """The step in which a node loads the pod network's images and these from a bundle, so that it pulls none."""
+    """The step in which a node loads `images` and those of the pod network from a bundle, so that it pulls none."""
     # With Docker, only the pod network's services run in containerd itself.
     of_pods = images if context.blueprint.cluster.runtime == "containerd" else ()
     loader = _ImageLoader(context, node, bundle, {_PODS: of_pods, _SERVICES: network_images(context.blueprint)})

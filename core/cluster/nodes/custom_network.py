@@ -44,7 +44,10 @@ class _NetworkWait:
         return single_change("wait", f"the pod network on {name}", problem) if problem else []
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
-        """Pods that an earlier run left crashing start anew: their back-off may be longer than this wait."""
+        """Wait until the network runs on the node.
+
+        Pods that an earlier run left crashing are deleted first: their back-off may be longer than this wait.
+        """
         api = await self.context.api()
         for pod in filter(keeps_crashing, (await find_agents(api, self.node.name)).pods):
             await api.delete(paths.pod(pod.metadata.namespace, pod.metadata.name), uid=pod.metadata.uid)

@@ -18,7 +18,7 @@ from core.store.store import Store
 _KEY = "fenced"
 _UNIT, _RULES = "gondolier-fence.service", "/etc/gondolier/fence.nft"
 _SECONDS = 366 * 86400
-"""By then, the host's certificates have expired."""
+"""How long a host stays fenced; by then, its certificates have expired."""
 
 
 class Fenced(TypedDict):
@@ -30,7 +30,7 @@ class Fenced(TypedDict):
 
 
 def fenced_hosts(store: Store, environment: str, cluster: str) -> dict[str, Fenced] | None:
-    """By address; empty while the last fence is being lifted, None after that."""
+    """A cluster's fenced hosts by address; empty while the last fence is being lifted, None after that."""
     fenced: dict[str, Fenced] | None = store.values.get(environment, cluster, _KEY)
     return fenced
 
@@ -53,7 +53,7 @@ def record_fence(context: ClusterContext, node: Node) -> None:
 
 
 def needed_fences(context: ClusterContext) -> dict[str, Fenced]:
-    """Without those that have expired, or whose address is a machine's again."""
+    """The fenced hosts by address, except those whose fence has expired or whose address is a machine's again."""
     in_use = {record.address for record in context.store.machines.list(context.environment, context.name)}
     fenced = (fenced_hosts(context.store, context.environment, context.name) or {}).items()
     return {
@@ -62,7 +62,7 @@ def needed_fences(context: ClusterContext) -> dict[str, Fenced]:
 
 
 def fence_state(context: ClusterContext) -> DesiredState:
-    """The same on every node, as any may vote in etcd."""
+    """The desired state of the fence's rules and unit. It is the same on every node, as any may vote in etcd."""
     if not (addresses := sorted(needed_fences(context))):
         return DesiredState(absent=(_RULES,), units=(Unit(_UNIT, enabled=False, running=False),))
     files = File(_RULES, render("fence.nft.j2", addresses=addresses)), unit_file(_UNIT, rules=_RULES)

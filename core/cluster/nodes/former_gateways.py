@@ -22,7 +22,10 @@ _TRACE = DesiredState(absent=(AGENT,))
 """The agent's file tells a former gateway from a control plane with a user's HAProxy, so it is removed last."""
 
 _DELETE_RULES = "/usr/sbin/nft 'add table inet gondolier_gateway; delete table inet gondolier_gateway'"
-"""Only a table that exists can be deleted (nft(8), "Tables")."""
+"""The command that deletes the gateway's table. It adds it first, as only an existing one can be deleted.
+
+Source: nft(8), "Tables".
+"""
 
 
 def former_gateways_step(context: ClusterContext) -> Step:

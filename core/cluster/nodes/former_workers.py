@@ -29,7 +29,7 @@ VACATING = "gondolier.io/vacating"
 
 
 def former_workers_step(context: ClusterContext) -> Step:
-    """Taint the control planes, then take from one after another what does not tolerate that."""
+    """The step that taints the control planes, and moves the pods that do not tolerate that off one after another."""
     handover = _Handover(context)
     step = context.step(Phase.FORMER_WORKERS, "move pods off the control planes", handover.probe, handover.apply)
     losses = handover.losses if context.blueprint.cluster.updates.drain.force else None
@@ -37,7 +37,7 @@ def former_workers_step(context: ClusterContext) -> Step:
 
 
 def former_workers(context: ClusterContext, nodes: Sequence[Object]) -> list[Node]:
-    """The control planes whose Node objects show that they have not finished."""
+    """The control planes whose Node objects show that they have not finished handing over their pods and volumes."""
     layout, names = context.blueprint.layout, {live["metadata"]["name"] for live in nodes if _is_former_worker(live)}
     return [node for node in layout.control_planes if node.name in names - layout.undeclared]
 
@@ -88,7 +88,7 @@ class _Handover:
         return former_workers(self.context, await (await self.context.api()).list("/api/v1/nodes", dict))
 
     def _tainted(self, nodes: Sequence[Node]) -> Sequence[Node]:
-        """With `taints: []`, pods may stay."""
+        """The nodes that get the control planes' taint; none with `taints: []`, where pods may stay."""
         return () if self.context.blueprint.cluster.control_plane.taints == () else nodes
 
     async def _relabel(self, node: Node) -> None:

@@ -148,7 +148,7 @@ def _label_update(context: ClusterContext, node: Node, live: Mapping[str, Any]) 
     if node.name in context.blueprint.layout.undeclared:
         return [], {}
     if has_extra_role(live, "worker") and not node.runs_pods:
-        # It takes pods until the workers are ready for them: see `former_workers`.
+        # The control plane keeps taking pods until the workers are ready for them: see `former_workers`.
         node = replace(node, extra_roles=("worker", *node.extra_roles))
     return label_changes(context.blueprint.cluster, node, live, context.machines.get(node.name))
 

@@ -49,7 +49,7 @@ class KubeletRestarter:
         return bool(await cluster.list(paths.pods(), AnyRow, fields=f"spec.nodeName={self._node.name}"))
 
     async def _restart(self) -> bool:
-        """Restart the kubelet, with what the network has to start again."""
+        """Restart the kubelet, together with the units of the pod network that need a restart."""
         connection = await self._context.connect(self._node)
         if (await connection.run(f"systemctl is-active {_KUBELET}", check=False)).status:
             return False

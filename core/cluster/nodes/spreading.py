@@ -108,7 +108,10 @@ class _Spreading:
             raise Trouble("not all of them are ready")
 
     def _youngest(self, pods: Sequence[PodRow]) -> PodRow:
-        """Only a pod that the run itself has started may lose data in emptyDir volumes unannounced."""
+        """The youngest pod, which is the next to be evicted. Raises `Trouble` if it has to keep its data.
+
+        Only a pod that the run itself has started may lose data in emptyDir volumes unannounced.
+        """
         pod = max(pods, key=_created)
         if sort_pods([pod]).unapproved and _created(pod) < self.since - _CLOCK_MARGIN:
             raise Trouble("one would lose the data in its emptyDir volumes")

@@ -63,7 +63,7 @@ def _former_settings(context: ClusterContext) -> Iterator[Step]:
 
 
 def with_size_warnings(context: ClusterContext, step: Step) -> Step:
-    """Any step of a cluster, with the warnings that follow from having few machines, or from changing their number."""
+    """The step, with the warnings about a cluster with few machines or a change of their number, if it gets any."""
     layout = context.blueprint.layout
     first, *others = layout.control_planes
     if step.id == context.id(Phase.GATEWAY_ADDRESSES):

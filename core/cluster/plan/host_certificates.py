@@ -75,7 +75,7 @@ class _Wait:
         return pending
 
     async def _is_unserved(self, host: str, finding: Finding) -> bool:
-        """Whether there is a good certificate of the agents' that a gateway does not present."""
+        """Whether the agents have a good certificate for this host name that a gateway does not present."""
         if finding.reason or finding.status.state == "Foreign" or host in self.served:
             return False
         record = (await cluster_records(self.context)).get(certificate_name(self.acme.directory, host))
@@ -84,7 +84,10 @@ class _Wait:
         return host not in self.served
 
     async def _is_presented(self, host: str, certificate: str) -> bool:
-        """Each gateway is asked twice, since it alternates between the ingress controller's replicas."""
+        """Whether all reachable gateways present the certificate for this host name.
+
+        Each gateway is asked twice, since it alternates between the ingress controller's replicas.
+        """
         blueprint, connection = self.context.blueprint, await self.context.connect(self.context.first_control_plane)
         client = f"timeout 5 openssl s_client -servername {shlex.quote(host)}"
         for node in filter(self.context.is_reachable, 2 * blueprint.layout.of("gateway")):

@@ -45,7 +45,7 @@ from core.support.errors import Refusal, Trouble, Unknown, Unreachable
 _CONTROL_PLANE_UNITS = "kube-apiserver.service kube-controller-manager.service kube-scheduler.service"
 
 _WATCHERS = Change("restart", "daemons that have read the former state")
-"""What is left of a restore that was interrupted after etcd had started."""
+"""The change that remains of a restore which was interrupted after etcd had started."""
 
 
 def restore_steps(context: ClusterContext) -> list[Step]:

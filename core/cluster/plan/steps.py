@@ -92,7 +92,8 @@ def kubelet_step(context: ClusterContext, node: Node) -> Step:
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         connection = await context.connect(node)
-        # It also fails for the rules of a mode that the kernel lacks; an image may have the program without its unit.
+        # Failures are ignored: the cleanup also fails for the rules of a mode that the kernel lacks, and a machine's
+        # image may have the program without its unit.
         await connection.run(f"systemctl stop kube-proxy.service && {PROXY_PROGRAM} --cleanup", check=False)
         await step.apply(changes, report)
 

@@ -13,7 +13,7 @@ _KEY = "displaced"
 
 
 def displaced_workloads(context: ClusterContext) -> dict[str, float]:
-    """By API path, when each first lost a pod."""
+    """The recorded workloads by API path, each with the time at which it first lost a pod."""
     return dict(context.store.values.get(context.environment, context.name, _KEY, {}))
 
 

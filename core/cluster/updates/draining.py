@@ -111,12 +111,15 @@ async def drain_node(context: ClusterContext, node: Node, report: Report, spared
 
 
 async def _start_kubelet(context: ClusterContext, node: Node, report: Report) -> None:
-    """Only its kubelet ends an evicted pod. A restore decides by itself when kubelets may run again."""
+    """Start the node's kubelet if it is stopped, because only the kubelet ends an evicted pod.
+
+    Nothing is started during a restore, which decides by itself when kubelets may run again.
+    """
     if not context.is_reachable(node) or pending_restore(context):
         return
     connection = await context.connect(node)
     if (await connection.run("systemctl is-active kubelet.service", check=False)).status:
-        # A forced drain does without it.
+        # A failure is only a warning, as a forced drain does without the kubelet.
         failed = (await connection.run("systemctl start kubelet.service", check=False)).status
         outcome = "does not start" if failed else "was started"
         report(f"the drain needs the stopped kubelet of {node.name}, which {outcome}", "warning")
@@ -173,7 +176,10 @@ async def drain_changes(
 
 
 async def eviction_changes(context: ClusterContext, node: Node, node_pods: NodePods, first: str) -> list[Change]:
-    """The changes if these pods leave after what is done `first`. Raises `BlockedDrain` if they cannot."""
+    """The changes of evicting these pods; `first` names what is done to the node before.
+
+    Raises `BlockedDrain` if the pods cannot leave.
+    """
     await _refuse_blocked(context, node, node_pods)
     deleted = [Change("delete", f"pod {pod_name(pod)}") for pod in node_pods.orphans]
     emptied = [Change("delete", f"data in emptyDir volumes of pod {pod_name(pod)}") for pod in node_pods.unapproved]
@@ -190,7 +196,7 @@ async def drain_losses(context: ClusterContext, node: Node) -> list[Loss]:
 
 
 def eviction_losses(context: ClusterContext, node: Node, node_pods: NodePods) -> list[Loss]:
-    """Those of these pods that nothing recreates."""
+    """The losses of a forced drain: the pods without a controller, which nothing recreates."""
     return [
         Loss(
             "object",

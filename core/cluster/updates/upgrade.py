@@ -60,7 +60,10 @@ def upgrade_step(context: ClusterContext, installed: Mapping[str, str]) -> Step:
 
 
 async def _wait_for_etcd(context: ClusterContext, report: Report) -> None:
-    """Raises `Refusal` if no member answers in time: the steps that would repair etcd come after the snapshot."""
+    """Wait until etcd answers, for the snapshot before the upgrade.
+
+    Raises `Refusal` if no member answers in time: the steps that would repair etcd come after the snapshot.
+    """
 
     async def probe() -> Sequence[Change]:
         try:

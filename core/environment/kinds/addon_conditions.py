@@ -15,7 +15,7 @@ TYPE = "AddonsReady"
 
 
 async def addon_conditions(context: ClusterContext) -> tuple[ConditionStatus, ...]:
-    """The condition, which is shown only while it does not hold."""
+    """The condition `AddonsReady` while an add-on fails or cannot be checked; otherwise none."""
     try:
         async with asyncio.timeout(CHECK_TIMEOUT):
             problems = await failing_addons(await context.api())

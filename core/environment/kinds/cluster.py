@@ -33,7 +33,7 @@ class ClusterKind:
         return [step for cluster in context.clusters.values() for step in await steps_of_cluster(context, cluster)]
 
     def restriction(self, context: EnvironmentContext) -> Restriction:
-        """No restriction: these runs are meant to change machines, and `AsInstalled` says what they keep."""
+        """No restriction: runs that are no deployment are meant to change machines, within `AsInstalled`."""
         return Restriction()
 
     def status(self, component: KubernetesCluster, condition: ConditionStatus) -> ComponentStatus:

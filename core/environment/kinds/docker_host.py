@@ -33,7 +33,10 @@ class DockerHostKind:
         return all_host_steps(context)
 
     def restriction(self, context: EnvironmentContext) -> Restriction:
-        """A new machine gets its containers; so does any in a restore, because no snapshot has them."""
+        """Runs that are no deployment change a Docker host only where their own work needs it.
+
+        A new machine gets its containers; in a restore any machine gets missing ones, because no snapshot has them.
+        """
         new = {name for name, host in context.hosts.items() if not host.exists(host.node)}
         is_restore = bool(context.as_installed and context.as_installed.rebuild)
         variables = VariableChanges(context, context.environment.hosts())

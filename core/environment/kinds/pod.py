@@ -48,7 +48,7 @@ class PodKind:
         return [step for of_cluster in workloads for step in steps_of_pods(context, of_cluster)]
 
     def restriction(self, context: EnvironmentContext) -> Restriction:
-        """Other runs change a pod only where their own work needs it.
+        """Runs that are no deployment change a pod only where their own work needs it.
 
         They bring back a bare pod whose machine has left, update changed variables, and fit budgets to the workers.
         """

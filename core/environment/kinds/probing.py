@@ -1,4 +1,4 @@
-"""What the probes of several kinds share."""
+"""Helpers that the status probes of several kinds share."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ async def probe_in_cluster(
     observe: Callable[[Cluster], Awaitable[ComponentStatus]],
     unobserved: Callable[[ConditionStatus], ComponentStatus],
 ) -> ComponentStatus:
-    """What `observe` finds through a cluster's API, or the status with the reason why it could not."""
+    """The status that `observe` finds through a cluster's API, or else `unobserved` with the reason for the failure."""
     if unavailable := _cluster_unavailable(context, cluster):
         return replace(unobserved(unavailable), seen=None if unavailable.status == "False" else 0.0)
     try:

@@ -35,9 +35,9 @@ class Kind(Protocol[Declared_contra]):
         ...
 
     def status(self, component: Declared_contra, condition: ConditionStatus) -> ComponentStatus:
-        """The status with one condition, and with what the declaration says."""
+        """The component's status with one given condition, and otherwise only with facts from its declaration."""
         ...
 
     async def probe(self, context: EnvironmentContext, component: Declared_contra) -> ComponentStatus:
-        """The current status, for which it needs no secret; what does not answer becomes a condition."""
+        """The component's current status, found without any secret; a failure to answer becomes a condition."""
         ...

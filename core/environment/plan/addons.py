@@ -34,7 +34,7 @@ class Addons:
         return addons
 
     def guarded(self, step: Step) -> Step:
-        """Any step of the deployment; one that needs an add-on then fails if that has failed."""
+        """The step, changed to fail if an add-on that it needs has failed; a step that needs none is unchanged."""
         if (step.component, step.phase) not in self.needs:
             return step
         failures, names = self.needs[step.component, step.phase]

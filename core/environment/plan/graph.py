@@ -112,13 +112,13 @@ def _removal_steps(context: EnvironmentContext) -> list[Step]:
 
 
 async def _restore_steps(context: EnvironmentContext, restore: VolumeRestore | None) -> list[Step]:
-    """A restore creates the machines that are gone, and removes nothing."""
+    """The steps of a restore, which creates the machines that are gone, and removes nothing."""
     steps = restrict_steps(context.name, await declared_steps(context), missing=())
     return [*volume_restore_steps(context, restore), *steps]
 
 
 async def _rotation_steps(context: EnvironmentContext) -> list[Step]:
-    """New certificates and keys concern only the clusters; no machine is created, and nothing is removed."""
+    """The steps that give the clusters new certificates and keys; no machine is created, and nothing is removed."""
     clusters = [step for cluster in context.clusters.values() for step in await steps_of_cluster(context, cluster)]
     addons, volumes = await Addons.of(context), LocalVolumes.of(context)
     steps = [*map(volumes.guarded, clusters), *addons.steps, *volumes.steps]

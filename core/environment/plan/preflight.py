@@ -79,7 +79,10 @@ async def _check_document(context: EnvironmentContext) -> None:
 
 
 def _refuse_unusable_paths(context: EnvironmentContext) -> None:
-    """New certificates and keys change no application and no declared file, so neither can hold them up."""
+    """Refuse host paths that are not allowed, and files that cannot be read.
+
+    A rotation changes no application and no declared file, so neither can hold it up.
+    """
     environment = context.environment
     if context.as_installed is None or context.as_installed.rebuild:
         refuse_host_paths(environment)
@@ -102,9 +105,9 @@ async def _refuse_blocked_drains(context: EnvironmentContext) -> None:
 
 
 async def _may_drain(cluster: ClusterContext) -> bool:
-    """Whether machines leave, the first workers come, or nodes get new versions.
+    """Whether the run may drain a node: machines leave, the first workers come, or nodes get new versions.
 
-    Only a run that failed or chose nodes has left older ones.
+    Nodes can have older versions than the recorded ones only after a run that failed or upgraded chosen nodes.
     """
     store, name = cluster.store, cluster.environment
     if not recorded_versions(store.values.all(name, cluster.name)):

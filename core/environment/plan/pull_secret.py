@@ -55,7 +55,7 @@ class _PullSecret:
 
     def _desired(self) -> Object:
         tenant = self.existing.tenant
-        # Without a component's label, with which it would count as the leftover of a pod.
+        # With a component's label, the Secret would count as the leftover of a pod.
         labels = {MANAGED_BY: MANAGER, ENVIRONMENT: tenant.environment}
         metadata = {"name": tenant.pull_secret, "namespace": tenant.namespace, "labels": labels}
         return pull_secret(metadata, docker_configuration(self.logins))

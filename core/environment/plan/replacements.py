@@ -71,7 +71,7 @@ async def replacement_graph(context: EnvironmentContext, groups: Sequence[Replac
 
 
 async def needs_api_first(cluster: ClusterContext, nodes: Sequence[Node]) -> bool:
-    """Whether the API, which the removal of these machines needs, is down, and could run on another one."""
+    """Whether the API, which the removal of these machines needs, is down, and could run on another machine."""
     others = {node.name for node in cluster.blueprint.layout.api_servers} - {node.name for node in nodes}
     has_run = cluster.store.values.get(cluster.environment, cluster.name, ETCD_STARTED)
     return bool(others and has_run) and not await cluster.listed("/api/v1/namespaces", "metadata.name=kube-system")

@@ -53,7 +53,7 @@ class StandIn:
 
 
 def may_need_stand_in(context: EnvironmentContext, group: ReplacementGroup) -> bool:
-    """Whether a group is a worker that answers."""
+    """Whether the group to be replaced is a worker that answers."""
     node = group[1][0]
     return node.role == "worker" and node.name in context.facts and context.as_installed is None
 

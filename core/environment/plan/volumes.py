@@ -41,7 +41,7 @@ class LocalVolumes:
         return volumes
 
     def guarded(self, step: Step) -> Step:
-        """Any step of the deployment; that of a kubelet then refuses to start on a new machine with lost volumes."""
+        """A kubelet's step, changed to refuse a new machine with lost volumes; any other step is unchanged."""
         is_guarded = step.phase is Phase.KUBELET and step.component in self.by_cluster
         return self.by_cluster[step.component].guarding(step) if is_guarded else step
 

@@ -47,7 +47,7 @@ def objection(repair: Repair, status: ComponentStatus, machine: str) -> str:
 
 
 def ceiling(repair: Repair, attempts: Sequence[Attempt], now: float) -> str:
-    """The objection if the last day had as many repairs as the document allows."""
+    """The objection to a repair if the last 24 hours had as many as the document allows; otherwise ""."""
     count = sum(attempt.state != "refused" and now - attempt.ended < _DAY for attempt in attempts)
     return (
         f"the last 24 hours had {counted(count, 'repair')}, the most that `repair.per_day` allows"
@@ -62,7 +62,10 @@ def is_pausing(repair: Repair, attempts: Sequence[Attempt], now: float) -> bool:
 
 
 def has_failed(machine: str, attempts: Sequence[Attempt], last_ready: float, now: float) -> bool:
-    """Whether a repair of the machine's present absence has failed today; it has told a person what to do."""
+    """Whether a repair of the machine's present absence has failed in the last 24 hours.
+
+    That repair has already told a person what to do.
+    """
     own = (
         attempt for attempt in attempts if attempt.machine == machine and attempt.ended > max(last_ready, now - _DAY)
     )
@@ -80,5 +83,5 @@ def replacement_objection(declared: KubernetesCluster, status: ComponentStatus, 
 
 
 def command_for(environment: str, cluster: str, machine: str) -> str:
-    """What a person can do instead."""
+    """The command with which a person can replace the machine."""
     return f"`gondolier action {environment}/{cluster}/{machine} replace-node`"

@@ -83,7 +83,10 @@ async def _settle_versions(cluster: ClusterContext) -> Mapping[str, str]:
 
 
 def _image_steps(context: EnvironmentContext, cluster: ClusterContext) -> list[Step]:
-    """Every node loads its images from the bundle; without one, a new node pulls those of the pod network early."""
+    """The steps in which nodes get images.
+
+    With a bundle, every node loads its images; without one, a new node pulls those of the pod network early.
+    """
     nodes = cluster.blueprint.layout.nodes
     if bundle := context.artifacts.bundle:
         images = pod_images(context, cluster, bundle.index.further)
@@ -141,7 +144,10 @@ async def observed_members(cluster: ClusterContext, assumed_gone: Collection[str
 
 
 async def _list_members_with_retry(cluster: ClusterContext) -> Sequence[Member]:
-    """Probe twice: members that answer are updated one at a time, unreachable ones all at once."""
+    """etcd's members, asked for a second time after a failure.
+
+    The answer matters: members that answer are updated one at a time, unreachable ones all at once.
+    """
     with suppress(Trouble, OSError, TimeoutError):
         return await _list_members(cluster)
     await asyncio.sleep(_RETRY_PAUSE)
@@ -171,7 +177,7 @@ async def _refuse_quorum_loss(cluster: ClusterContext, members: Sequence[Member]
 
 
 async def _refuse_removals(cluster: ClusterContext, trouble: str) -> None:
-    """A machine must not leave while it is unknown whether etcd needs it."""
+    """Raises `Refusal` if a machine is to leave, as it is unknown whether the etcd that does not answer needs it."""
     if leaving := ", ".join(node.name for node in cluster.blueprint.layout.leaving):
         await refuse_expired(cluster, f"removing {leaving}")
         raise Refusal(

@@ -105,7 +105,7 @@ class _NodeImages:
                 await engine.remove(holder.id, holder.name)
 
     async def _compare(self) -> tuple[Sequence[str], Sequence[Container]]:
-        """The images to bring, and the containers that hold others."""
+        """The images that the node lacks, and the containers that hold images which are no longer needed."""
         connection = await self.context.connect(self.node)
         if (await connection.run("systemctl is-active --quiet docker.service", check=False)).status:
             return self.images, []

@@ -46,7 +46,7 @@ def _application_steps(context: DockerHostContext, application: Application, tim
         *([start_step(hooks, machine)] if hooks else []),
         step(Phase.CONTAINER, f"container {name}", container, 180.0),
         step(Phase.APPLICATION_READY, f"{name} is ready", ReadyStep(context, application, timeout), timeout + 30.0),
-        # Its endpoints change with every scope, its container does not.
+        # This step warns about scopes, because the endpoints change with every scope and the container does not.
         replace(endpoints, advice=partial(scope_advice, context.sources.declaration, context.host.name, application)),
         *([finish_step(hooks, machine)] if hooks else []),
     ]

@@ -165,7 +165,7 @@ class Manifests:
         return [name for name in self._namespace if await is_missing(self._context, name)]
 
     def _is_first_in(self, namespace: ObjectRef) -> bool:
-        """Whether no component before this one creates a namespace."""
+        """Whether no earlier component creates this namespace."""
         return not any(
             other.namespace == namespace.name
             or (isinstance(other, KubernetesManifest) and _has_namespace_object(other, namespace.name))
