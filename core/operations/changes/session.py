@@ -58,8 +58,9 @@ class ChangeSession:
 
     def start(self) -> None:
         """Begin to read."""
-        work = [self._follow(feed) for feed in self._feeds.values()]
-        self._tasks = [asyncio.create_task(job) for job in (self._follow_journal(), *work, self._save_often())]
+        feeds = [self._follow(feed) for feed in self._feeds.values()]
+        coroutines = (self._follow_journal(), *feeds, self._save_often())
+        self._tasks = [asyncio.create_task(coroutine) for coroutine in coroutines]
 
     async def aclose(self) -> None:
         """Stop reading, and keep what was found."""

@@ -42,7 +42,7 @@ _CLOSE_TIMEOUT = 1.0
 _MIN_BACKOFF, _MAX_BACKOFF = 0.5, 8.0
 
 Result = TypeVar("Result")
-Work = Callable[[Connection], Result]
+SdkCall = Callable[[Connection], Result]
 
 # The SDK logs and warns about every retried request; the report has our own message for that.
 logging.getLogger("openstack").setLevel(logging.ERROR)
@@ -70,7 +70,7 @@ class Calls:
         self._login_task: asyncio.Future[None] | None = None
         self._has_logged_in = False
 
-    async def query(self, work: Work[Result]) -> Result:
+    async def query(self, call: SdkCall[Result]) -> Result:
         """Run a read-only call; it is retried, with growing pauses, while the cloud is busy or unreachable.
 
         Raises:
@@ -82,7 +82,7 @@ class Calls:
             while True:
                 started = time.monotonic()
                 try:
-                    return await self.execute(work)
+                    return await self.execute(call)
                 except Transient as trouble:
                     wait = max(pauses.take() * (1 + random.random()) / 2, trouble.after)
                     spent += time.monotonic() - started + wait
@@ -91,11 +91,11 @@ class Calls:
                         raise
                 await self._sleep(wait)
 
-    async def execute(self, work: Work[Result]) -> Result:
+    async def execute(self, call: SdkCall[Result]) -> Result:
         """Run a call once. It may have taken effect despite a `Transient`, so check before a retry."""
         attempt = await self._ensure_login()
         try:
-            return await self._run(work)
+            return await self._run(call)
         except Unreachable:
             if self._login_task is attempt:
                 self._login_task = None
@@ -129,12 +129,12 @@ class Calls:
             raise Unreachable(message, where=f"cloud {self.cloud}", fix=fix) from None
         self._has_logged_in = True
 
-    async def _run(self, work: Work[Result]) -> Result:
-        return await asyncio.get_running_loop().run_in_executor(self._threads, self._run_in_thread, work)
+    async def _run(self, call: SdkCall[Result]) -> Result:
+        return await asyncio.get_running_loop().run_in_executor(self._threads, self._run_in_thread, call)
 
-    def _run_in_thread(self, work: Work[Result]) -> Result:
+    def _run_in_thread(self, call: SdkCall[Result]) -> Result:
         try:
-            return work(self._connection())
+            return call(self._connection())
         except Exception as error:
             translated = translate_error(error, self.cloud)
             if translated is error:

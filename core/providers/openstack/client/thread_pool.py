@@ -13,7 +13,7 @@ from typing import Any, ParamSpec, TypeVar
 Params = ParamSpec("Params")
 Result = TypeVar("Result")
 
-_Job = tuple[Future[Any], Callable[[], Any]]
+_PendingCall = tuple[Future[Any], Callable[[], Any]]
 
 
 class DaemonThreadPool(Executor):
@@ -25,7 +25,7 @@ class DaemonThreadPool(Executor):
     def __init__(self, max_workers: int, name: str) -> None:
         self._max_workers = max_workers
         self._name = name
-        self._jobs: SimpleQueue[_Job | None] = SimpleQueue()
+        self._queue: SimpleQueue[_PendingCall | None] = SimpleQueue()
         self._idle = threading.Semaphore(0)
         self._started: list[threading.Thread] = []
         self._lock = threading.Lock()
@@ -37,7 +37,7 @@ class DaemonThreadPool(Executor):
         with self._lock:
             if self._stopped:
                 raise RuntimeError("the threads were stopped")
-            self._jobs.put((future, partial(fn, *args, **kwargs)))
+            self._queue.put((future, partial(fn, *args, **kwargs)))
             if len(self._started) < self._max_workers and not self._idle.acquire(blocking=False):
                 self._start_thread()
         return future
@@ -48,7 +48,7 @@ class DaemonThreadPool(Executor):
             self._stopped = True
             self._cancel_pending()
             for _ in self._started:
-                self._jobs.put(None)
+                self._queue.put(None)
         deadline = time.monotonic() + timeout
         for thread in self._started:
             thread.join(max(0.0, deadline - time.monotonic()))
@@ -61,25 +61,25 @@ class DaemonThreadPool(Executor):
     def _cancel_pending(self) -> None:
         while True:
             try:
-                job = self._jobs.get_nowait()
+                pending = self._queue.get_nowait()
             except Empty:
                 return
-            if job is not None:
-                job[0].cancel()
+            if pending is not None:
+                pending[0].cancel()
 
     def _serve(self) -> None:
-        while (job := self._next()) is not None:
-            future, work = job
+        while (pending := self._next()) is not None:
+            future, call = pending
             if not future.set_running_or_notify_cancel():
                 continue
             try:
-                future.set_result(work())
+                future.set_result(call())
             except BaseException as error:
                 future.set_exception(error)
 
-    def _next(self) -> _Job | None:
+    def _next(self) -> _PendingCall | None:
         try:
-            return self._jobs.get_nowait()
+            return self._queue.get_nowait()
         except Empty:
             self._idle.release()
-            return self._jobs.get()
+            return self._queue.get()
