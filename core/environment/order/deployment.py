@@ -190,9 +190,12 @@ DEPLOYMENT_RULES = (
          "After these steps, no other machine uses a control plane that leaves.", across=_ALL_NODES),
     Rule((P.MOVE_VOLUMES, P.STOP_API_SERVER), REQUIRES, P.DRAIN, "The pods go first."),
     Rule(P.STOP_API_SERVER, REQUIRES, Only(P.MOVE_VOLUMES, on.sparing_pods), "The kubelet needs it to stop pods."),
-    Rule(Only(P.LEAVE_ETCD, on.not_lost), REQUIRES, (P.DRAIN, P.STOP_API_SERVER),
+    Rule(Only(P.LEAVE_ETCD, on.not_lost, on.etcd_up), REQUIRES, (P.DRAIN, P.STOP_API_SERVER),
          "The machine's API server uses this member. A lost machine cannot be drained, and leaves etcd first."),
-    Rule(P.DELETE_NODE, REQUIRES, (P.MOVE_VOLUMES, P.LEAVE_ETCD), "Its data and its vote must be gone first."),
+    Rule(Only(P.LEAVE_ETCD, on.not_lost, on.etcd_down), REQUIRES, (P.DRAIN, P.STOP_API_SERVER), yields=True,
+         why="A member that is down leaves before all others, for the quorum; its drain may have to wait for those."),
+    Rule(P.DELETE_NODE, REQUIRES, (P.MOVE_VOLUMES, Only(P.STOP_API_SERVER, on.not_lost), P.LEAVE_ETCD),
+         "The node goes only when its data, its API server and its vote are gone."),
     Rule(P.FREE_POD_ADDRESSES, REQUIRES, P.DELETE_NODE, "Until then, its pods may have these addresses."),
     Rule(P.DELETE_MACHINE, REQUIRES, P.FREE_POD_ADDRESSES, "While the machine's record exists, a killed run goes on."),
     Rule(P.CLUSTER_HEALTHY, REQUIRES, (P.ETCD, P.NODE_READY, P.GATEWAY, P.DNS, P.CALICO_CONTROLLERS, P.DELETE_MACHINE),
@@ -295,7 +298,7 @@ DEPLOYMENT_RULES = (
          "A release that is not ready delays pods, but does not stop them.", across=_ALL_NODES, yields=True),
 
     # Where the rules above leave the choice: make before break
-    Rule(P.FORMER_WORKERS, BEHIND, (Only(P.NODE_READY, on.ready_for_handover), P.LOST_VOLUMES),
+    Rule(P.FORMER_WORKERS, BEHIND, (Only(P.NODE_READY, on.worker_or_control_plane), P.LOST_VOLUMES),
          "Pods and volumes move only to workers that are ready.", yields=True),
     Rule(Only((P.DRAIN, P.MOVE_VOLUMES), on.handing_over_pods), BEHIND, Only(P.NODE_READY, on.taking_over_pods),
          "A machine has the role of a worker before another gives it up.", across=_ALL_NODES, yields=True),

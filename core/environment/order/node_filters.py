@@ -1,4 +1,7 @@
-"""The nodes that a rule can be limited to; the tables import this module as `on`."""
+"""The nodes that a rule can be limited to; the tables import this module as `on`.
+
+Each docstring says what is true of a node that passes.
+"""
 
 from __future__ import annotations
 
@@ -34,6 +37,15 @@ def voter(site: Site, node: Node) -> bool:
     return node.name in site.cluster.blueprint.voters
 
 
+def etcd_down(site: Site, node: Node) -> bool:
+    """It has a member of etcd that is not healthy."""
+    return any(member.name == node.name and not member.healthy for member in site.cluster.members or ())
+
+
+def etcd_up(site: Site, node: Node) -> bool:
+    return not etcd_down(site, node)
+
+
 def absent(site: Site, node: Node) -> bool:
     """Its machine does not run: it is new, stopped or gone."""
     return not site.cluster.exists(node)
@@ -54,6 +66,7 @@ def reachable(site: Site, node: Node) -> bool:
 
 
 def answering(site: Site, node: Node) -> bool:
+    """Its machine has answered. A new kubelet has its logins from the start, and pods wait for no dead one."""
     return node.name in site.cluster.boot_ids
 
 
@@ -122,11 +135,11 @@ def publishing(site: Site, node: Node) -> bool:
 
 
 def not_last_gateway(site: Site, node: Node) -> bool:
-    """It is not a gateway that leaves because the control planes take over that role."""
+    """It is no gateway that the control planes take over from, which is drained only once they publish the pods."""
     return not (node.is_gateway and site.first_control_plane.is_gateway)
 
 
-def ready_for_handover(site: Site, node: Node) -> bool:
+def worker_or_control_plane(site: Site, node: Node) -> bool:
     return node.is_control_plane or node.runs_pods
 
 

@@ -55,7 +55,7 @@ async def deployment_graph(context: EnvironmentContext, restore: VolumeRestore |
         return ordered(context, await _deployment_steps(context), DEPLOYMENT_RULES)
     if context.as_installed.rebuild:
         return ordered(context, await _restore_steps(context, restore), DEPLOYMENT_RULES)
-    # The rules that yield are about roles and applications, of which a rotation changes none.
+    # The rules that yield are about machines that come or go, and about applications; a rotation has neither.
     return ordered(context, await _rotation_steps(context), [rule for rule in DEPLOYMENT_RULES if not rule.yields])
 
 

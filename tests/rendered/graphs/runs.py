@@ -42,7 +42,7 @@ async def _replace_node(context: EnvironmentContext, scenario: Scenario) -> list
 
 async def _restore(context: EnvironmentContext, scenario: Scenario) -> list[Graph]:
     context.keep_as_installed(rebuild=True)
-    request_rebuild(context.store, "lab", "alpha", "snapshot", "kube-1")
+    request_rebuild(context.store, "lab", "alpha", "snapshot", scenario.target or "kube-1")
     members = {Volume(directory="/data", **fields): "" for fields in scenario.volumes}
     return [await deployment_graph(context, VolumeRestore(Mock(), members) if members else None)]
 

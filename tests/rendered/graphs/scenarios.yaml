@@ -6,7 +6,8 @@
 #   provider    nspawn (the default), inventory, openstack or kubeconfig
 #   run         deploy (the default), replace-node, restore, rotate, destroy or update-system; on the `target`
 #   silent      machines that do not answer; `gone` are those that the provider no longer has
-#   learners    etcd's learners
+#   etcd_down   machines whose member of etcd is not healthy; `learners` are those whose member has no vote
+#   unjoined    machines that a killed run has left before they became members and nodes
 #   stored      values of each cluster in the home
 #   volumes     the volumes in the backup that is restored
 #   bundle      whether programs and images come from a bundle
@@ -130,6 +131,14 @@ docker-host-moves:
         {name: hooked, image: "tool:1", ports: [{port: 80}], liveness: {kind: tcp, port: 80},
          env: {WIKI: {kind: connection, component: box, application: wiki, port: 80}}}]}
   components: [{<<: *box, hostname: larger}, {<<: *old, name: new}, *blue, *red]
+
+voters-down:
+  about: >-
+    Four of five voters leave, and etcd is down on control-5 and control-3. Those two leave etcd first, although
+    control-4 is drained before control-3.
+  before: [&planes {<<: *four, control_plane: {count: 5}, workers: {count: 0}, gateways: {count: 0}}]
+  components: [{<<: *planes, control_plane: {count: 1}}]
+  etcd_down: [control-3, control-5]
 
 first-custom-network:
   about: A cluster of two machines, whose pod network is a manifest, is deployed for the first time.

@@ -55,6 +55,8 @@ class Scenario:
     target: str = ""
     silent: list[str] = field(default_factory=list)
     gone: list[str] = field(default_factory=list)
+    etcd_down: list[str] = field(default_factory=list)
+    unjoined: list[str] = field(default_factory=list)
     learners: list[str] = field(default_factory=list)
     stored: Part = field(default_factory=dict)
     volumes: list[Part] = field(default_factory=list)
@@ -130,11 +132,11 @@ class World:
         blueprint, away = cluster.blueprint, {*self.scenario.silent, *self.scenario.gone}
         for key, value in {ETCD_STARTED: True, INSTALLED: dict(blueprint.versions), **self.scenario.stored}.items():
             self.store.values.set("lab", cluster.name, key, value)
-        voters = [Member(name, name, "", healthy=name not in away) for name in blueprint.voters]
+        down, unjoined = {*away, *self.scenario.etcd_down}, self.scenario.unjoined
+        voters = [Member(name, name, "", healthy=name not in down) for name in blueprint.voters if name not in unjoined]
         self.members[cluster.name] = [*voters, *(Member(name, name, "", True) for name in self.scenario.learners)]
-        self.nodes[cluster.name] = [
-            _node_object(node, is_ready=node.name not in away) for node in blueprint.layout.nodes
-        ]
+        nodes = (node for node in blueprint.layout.nodes if node.name not in unjoined)
+        self.nodes[cluster.name] = [_node_object(node, is_ready=node.name not in away) for node in nodes]
 
     def stand_ins(self) -> dict[str, Any]:
         """What answers in place of everything outside the home, by the name that it replaces."""
@@ -159,6 +161,7 @@ class World:
 
         return {
             "core.environment.context.EnvironmentContext.api": open_api,
+            "core.environment.steps.clusters._RETRY_PAUSE": 0,
             "core.environment.upkeep.api_problem": AsyncMock(return_value=""),
             "core.cluster.plan.upkeep.ClusterUpkeep.refuse_unsafe": AsyncMock(),
             "core.environment.access.existing_cluster.ExistingCluster.opened": AsyncMock(),

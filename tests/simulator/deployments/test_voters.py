@@ -60,3 +60,16 @@ async def test_a_leaver_that_is_down_leaves_before_its_successor_joins(lab: Admi
     assert order == ["etcd: removed kube-5", "etcd: gateway-1 is now a voter"]
     assert set(await lab.members()) == {"kube-1", "kube-2", "kube-3", "kube-4", "gateway-1"}
     assert await lab.plan() == []
+
+
+async def test_two_voters_leave_while_the_one_that_is_drained_second_is_down(lab: AdminLab) -> None:
+    assert (await lab.deploy(document(workers=4, gateways=0, replicas=1))).good
+    await lab.inject("etcd-member-down", "kube-4")
+    outcome = await lab.deploy(document(workers=2, gateways=0, replicas=1))
+    assert outcome.good, "\n".join([*lab.report.texts, outcome.message])
+    assert [text for text in lab.report.texts if text.startswith("etcd: removed")] == [
+        "etcd: removed kube-4",
+        "etcd: removed kube-5",
+    ]
+    assert set(await lab.members()) == {"kube-1", "kube-2", "kube-3"}
+    assert await lab.plan() == []
