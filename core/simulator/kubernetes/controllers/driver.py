@@ -39,7 +39,7 @@ class Controller:
     watches: Mapping[str, Relation]
 
 
-Work = tuple[Controller, ObjectRef]
+_Queued = tuple[Controller, ObjectRef]
 
 
 @dataclass(slots=True)
@@ -56,10 +56,10 @@ class Driver:
     usable: Callable[[], bool] = lambda: True
     failed: Callable[[str], None] = lambda text: None
     view: View = field(init=False)
-    _queue: dict[Work, None] = field(default_factory=dict)
+    _queue: dict[_Queued, None] = field(default_factory=dict)
     _wake: asyncio.Event = field(default_factory=asyncio.Event)
     _tasks: list[asyncio.Task[None]] = field(default_factory=list)
-    _timers: dict[Work, asyncio.TimerHandle] = field(default_factory=dict)
+    _timers: dict[_Queued, asyncio.TimerHandle] = field(default_factory=dict)
     _recorders: dict[str, Recorder] = field(default_factory=dict)
 
     async def start(self) -> None:
@@ -115,7 +115,7 @@ class Driver:
                     for ref in relation(self.view, change):
                         self._enqueue((controller, ref))
 
-    def _enqueue(self, work: Work) -> None:
+    def _enqueue(self, work: _Queued) -> None:
         self._queue[work] = None
         self._wake.set()
 
@@ -167,7 +167,7 @@ class Driver:
             self._recorders[component] = Recorder(self.objects, self.clock, component)
         return self._recorders[component]
 
-    def _schedule(self, work: Work, seconds: float) -> None:
+    def _schedule(self, work: _Queued, seconds: float) -> None:
         """Reconcile again after this many seconds, or earlier if that is already scheduled."""
         loop = asyncio.get_running_loop()
         if timer := self._timers.get(work):
@@ -176,6 +176,6 @@ class Driver:
             timer.cancel()
         self._timers[work] = loop.call_later(seconds, self._run_scheduled, work)
 
-    def _run_scheduled(self, work: Work) -> None:
+    def _run_scheduled(self, work: _Queued) -> None:
         del self._timers[work]
         self._enqueue(work)
