@@ -150,18 +150,18 @@ def kill_after(writes: int) -> None:
     counter = itertools.count(1)
     doing, asking = Calls.execute, Calls.query
 
-    async def execute(self: Calls, work: Any) -> Any:
+    async def execute(self: Calls, call: Any) -> Any:
         def counted(cloud: Any) -> Any:
-            response = work(cloud)
-            if not getattr(work, "asked", False) and next(counter) >= writes:
+            response = call(cloud)
+            if not getattr(call, "asked", False) and next(counter) >= writes:
                 os.kill(os.getpid(), signal.SIGKILL)
             return response
 
         return await doing(self, counted)
 
-    async def query(self: Calls, work: Any) -> Any:
+    async def query(self: Calls, call: Any) -> Any:
         def marked(cloud: Any) -> Any:
-            return work(cloud)
+            return call(cloud)
 
         marked.asked = True  # type: ignore[attr-defined]
         return await asking(self, marked)

@@ -99,11 +99,8 @@ async def _component_steps(context: EnvironmentContext) -> list[Step]:
 
 def _is_asked_for(context: EnvironmentContext, step: Step) -> bool:
     """Whether the step is of the action's own component. No action asks for settings, or for objects to be removed."""
-    return step.component == context.acts_on and step.phase not in (
-        Phase.REMOVE_OBJECTS,
-        Phase.REMOVE_PODS,
-        Phase.SETTINGS,
-    )
+    unasked = (Phase.SETTINGS, Phase.REMOVE_OBJECTS, Phase.REMOVE_PODS)
+    return step.component == context.acts_on and step.phase not in unasked
 
 
 def _removal_steps(context: EnvironmentContext) -> list[Step]:
