@@ -48,7 +48,7 @@ def test_that_commit_has_the_releases_version_and_its_tag_if_there_is_one(releas
 
 def test_a_call_that_an_old_server_is_said_to_refuse_got_its_route_in_the_next_release() -> None:
     source = "".join(file.read_text(encoding="utf-8") for file in (ROOT / "core/api").rglob("*.py"))
-    claims = re.findall(r'async def (\w+)\(.*\n +""".*on a server of (\d+\.\d+\.\d+)', source)
+    claims = re.findall(r'async def (\w+)\(.*\n +"""[^"]*on a server of (\d+\.\d+\.\d+)', source)
     assert claims
     for call, release in claims:
         assert not _has_route(release, call), call
