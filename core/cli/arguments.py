@@ -35,8 +35,8 @@ class Choice(click.Choice[str]):
         return f"{value!r} is unknown – {question}" if question else super().get_invalid_choice_message(value, ctx)
 
 
-class Architecture(Choice):
-    """A processor architecture by Debian's name or by the kernel's; the command gets the spelling that it names."""
+class _Architecture(Choice):
+    """A processor architecture by Debian's name or by the kernel's."""
 
     def __init__(self, *, amd64: str, arm64: str) -> None:
         self._spellings = {"amd64": amd64, "arm64": arm64, "x86_64": amd64, "aarch64": arm64}
@@ -44,6 +44,14 @@ class Architecture(Choice):
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
         return self._spellings[super().convert(value, param, ctx)]
+
+
+def architecture_option(*, amd64: str = "amd64", arm64: str = "arm64") -> Callable[[Any], Any]:
+    """The option `--arch`, whose value reaches the command in the spelling given here."""
+    names = _Architecture(amd64=amd64, arm64=arm64)
+    return click.option(
+        "--arch", type=names, default="amd64", show_default=True, help="The architecture of the machines."
+    )
 
 
 def period(_context: click.Context, _option: click.Parameter, text: str | None) -> float | None:

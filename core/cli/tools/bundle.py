@@ -8,7 +8,7 @@ import click
 
 from core.api.home.artifacts import BundleOptions
 from core.cli.arguments import (
-    Architecture,
+    architecture_option,
     environment_argument,
 )
 from core.cli.output import print_progress
@@ -33,13 +33,7 @@ def _image_names(_context: click.Context, _option: click.Parameter, names: tuple
 @click.command()
 @environment_argument
 @click.argument("file", type=click.Path(dir_okay=False, path_type=Path))
-@click.option(
-    "--arch",
-    type=Architecture(amd64="amd64", arm64="arm64"),
-    default="amd64",
-    show_default=True,
-    help="The architecture of the machines.",
-)
+@architecture_option()
 @click.option(
     "--image", "extra_images", multiple=True, callback=_image_names, help="An additional image for all nodes."
 )

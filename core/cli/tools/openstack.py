@@ -14,8 +14,8 @@ import click
 
 from core.api.home.distributions import BUILDER, DISTRIBUTIONS
 from core.cli.arguments import (
-    Architecture,
     Choice,
+    architecture_option,
 )
 from core.cli.output import columns, confirm, prompt, say
 from core.cli.prompts import at_terminal
@@ -128,13 +128,7 @@ class _Version(Choice):
     type=_Version(VERSIONS),
     help="Kubernetes minor versions, or patch versions of them; by default all minor ones.",
 )
-@click.option(
-    "--arch",
-    type=Architecture(amd64="x86_64", arm64="aarch64"),
-    default="amd64",
-    show_default=True,
-    help="The architecture of the machines.",
-)
+@architecture_option(amd64="x86_64", arm64="aarch64")
 @click.option("--system", default="debian-12", type=Choice(list(DISTRIBUTIONS)), show_default=True)
 @click.option("--build", is_flag=True, help=f"Build the image now; needs {BUILDER} of diskimage-builder.")
 @json_option

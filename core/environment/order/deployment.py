@@ -28,6 +28,7 @@ _ADDONS = (P.METRICS, P.STORAGE, P.INGRESS, P.CINDER, P.VOLUME_SNAPSHOTS, P.OCTA
 _OBJECTS = (P.MANIFESTS, P.RELEASE)
 _NETWORK_OBJECTS = (P.REMOVE_OBJECTS, Only(_OBJECTS, of.pod_network))
 _OTHER_OBJECTS = Only(_OBJECTS, of.no_pod_network)
+# Only kubelets that answer are waited for: a new one starts with its registry logins, and a dead one runs no pod.
 _FIT_FOR_PODS = (Only(P.GATEWAY, on.publishing), Only(P.DRAIN, on.not_last_gateway), P.REGISTRY_LOGIN,
                  Only(P.KUBELET, on.answering, on.with_logins))
 _PORTS_SERVED = (Only((P.GATEWAY, P.NODE_READY), on.gateway, on.usable), P.GATEWAY_ADDRESSES, P.OPEN_PORTS, P.INGRESS,

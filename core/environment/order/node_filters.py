@@ -66,7 +66,7 @@ def reachable(site: Site, node: Node) -> bool:
 
 
 def answering(site: Site, node: Node) -> bool:
-    """Its machine has answered. A new kubelet has its logins from the start, and pods wait for no dead one."""
+    """Its machine has answered, so it is neither new nor dead."""
     return node.name in site.cluster.boot_ids
 
 

@@ -28,8 +28,8 @@ REQUIRES, AFTER, BEHIND = Wait
 Filter = Callable[[Site, Any], object]
 """Whether a rule applies to a node, an application or a phase; see `Site.subject_of`."""
 
-Pairs = Callable[[Site], Iterable[tuple[str, str]]]
-"""Pairs of an earlier and a later step, each given by its id or by its place; see `Site.place_of`."""
+Pairing = Callable[[Site], Iterable[tuple[str, str]]]
+"""Lists pairs of an earlier and a later step, each given by its id or by its place; see `Site.place_of`."""
 
 
 class Only:
@@ -59,7 +59,7 @@ class Rule:
     _: KW_ONLY
     when: Callable[[Site], object] | None = None
     across: Extent | None = None
-    pairs: Pairs | None = None
+    pairs: Pairing | None = None
     yields: bool = False
 
 
