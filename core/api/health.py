@@ -19,11 +19,13 @@ _OF_SUMMARIES = ("AllConditionsHold", "ConditionsMissing", "NotLooked", "BeingCr
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """A health value with its cause and the affected component."""
+    """A health value with its cause, the affected component, and the condition or application that it follows from."""
 
     health: Health
     cause: str = ""
     component: ComponentStatus | None = None
+    condition: ConditionStatus | None = None
+    application: str = ""
 
 
 def with_health(status: EnvironmentStatus) -> EnvironmentStatus:
@@ -41,14 +43,19 @@ def with_health(status: EnvironmentStatus) -> EnvironmentStatus:
 
 def verdict_of(status: EnvironmentStatus) -> Verdict:
     """The verdict for the environment's worst fault. Among equal faults, the component declared first wins."""
+    return next(iter(verdicts_of(status)), Verdict("well"))
+
+
+def verdicts_of(status: EnvironmentStatus) -> list[Verdict]:
+    """A verdict for each fault of the environment, the worst first."""
     if not status.deployed:
-        return Verdict("unknown", status.trouble or "it is not deployed")
+        return [Verdict("unknown", status.trouble or "it is not deployed")]
     if status.trouble:
-        return Verdict("unknown", status.trouble)
-    own = [Verdict("degraded", condition.message) for condition in status.conditions if condition.status != "True"]
+        return [Verdict("unknown", status.trouble)]
+    own = [Verdict("degraded", each.message, condition=each) for each in status.conditions if each.status != "True"]
     verdicts = [*(verdict for component in status.components for verdict in _faults(component)), *own]
     # An application's outage is more informative than the outage of the machine that runs it.
-    return min(verdicts, key=_urgency, default=Verdict("well"))
+    return sorted(verdicts, key=_urgency)
 
 
 def _urgency(verdict: Verdict) -> tuple[int, bool]:
@@ -62,11 +69,11 @@ def _faults(component: ComponentStatus) -> Iterator[Verdict]:
     for condition in unmet_conditions(component):
         message = (condition.message or condition.reason).removeprefix(f"{component.name}: ")
         health = condition_health(component, condition)
-        yield Verdict(
-            health, f"{component.name}: {(health == 'degraded' and _silence(component)) or message}", component
-        )
+        cause = f"{component.name}: {(health == 'degraded' and _silence(component)) or message}"
+        yield Verdict(health, cause, component, condition)
     for application in (application for application in component.applications if not application.reachable):
-        yield Verdict("down", f"{component.name}: {application.name} has no ready replica", component)
+        cause = f"{component.name}: {application.name} has no ready replica"
+        yield Verdict("down", cause, component, application=application.name)
 
 
 def _silence(cluster: ComponentStatus) -> str:

@@ -48,7 +48,8 @@ def test_slow_flapping_is_not_ended_by_each_good_period() -> None:
 
 
 def test_a_lasting_fault_silences_no_later_one() -> None:
-    timeline = ([BACKUP], [BACKUP, WORKER], [BACKUP, WORKER, WEB], [BACKUP, WORKER], [BACKUP, WORKER, DB], [BACKUP], [])
+    both = [BACKUP, WORKER]
+    timeline: list[list[Fault]] = [[BACKUP], both, [*both, WEB], both, [*both, DB], [BACKUP], []]
     assert [news.text("site", "10m") for _, news in played(*((100, faults) for faults in timeline))] == [
         "site: degraded: no backup",
         "site: degraded: new: kube-2 is off",
