@@ -10,9 +10,9 @@ from urllib.parse import urlsplit
 from pydantic import BaseModel
 
 from core.model.base import BaseComponent, Path, own_fields
-from core.model.schema.acme import Acme
 from core.model.schema.api_server import Oidc
 from core.model.schema.declaration import Declaration
+from core.model.schema.duties import Acme
 from core.model.schema.providers import Kubeconfig, Nspawn, OpenStack
 from core.model.schema.registry import Registry
 from core.model.schema.release import OCI, HelmRelease

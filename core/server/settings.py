@@ -18,6 +18,7 @@ from core.model.schema.strings import FilePath, Line, absolute_path, secure_url
 from core.store.buckets.path import is_bucket, location
 from core.store.secrets import read_secret
 from core.store.surroundings import Surroundings, choose_surroundings
+from core.support.chat_formats import FORMATS
 from core.support.errors import Refusal
 from core.support.periods import parse_period
 
@@ -27,7 +28,6 @@ NAME = r"[A-Za-z0-9][A-Za-z0-9._@-]{0,47}"
 """The name of a token or a CI job."""
 
 _DIRECTORY = "an absolute path, or s3://BUCKET/FOLDER"
-FORMATS = ("json", "slack", "mattermost", "discord", "google-chat", "teams")
 _ENVIRONMENTS = r"([a-z0-9*?-]|\[[^]]+\])+"
 _PATTERN_RULE = "the name of one environment, or a pattern such as `prod-*`, in lower-case letters, digits and dashes"
 _REDIRECT_RULE = (

@@ -12,9 +12,9 @@ from dataclasses import dataclass
 import aiohttp
 
 from core.api.access import USER_AGENT
-from core.server.chat_formats import body_for
 from core.server.service import Service
 from core.server.settings import Webhook, read_own_secret
+from core.support.chat_formats import request_for
 from core.support.errors import Refusal, Transient, Trouble
 from core.support.proxies import with_netrc, with_proxy
 
@@ -71,7 +71,7 @@ class Deliveries:
 
     async def _attempt(self, webhook: Webhook, number: int, body: str) -> None:
         try:
-            _require_success(await _post(webhook, number, body_for(webhook, body)))
+            _require_success(await _post(webhook, number, body))
         except _Refused as refusal:
             pause = self._refused[number] = self._refused[number].longer(self._clock())
             _log.warning("the webhook refused event %d (%s); next attempt in %d s", number, refusal, pause.seconds)
@@ -91,12 +91,13 @@ def _require_success(status: int) -> None:
         raise _Refused(f"HTTP {status}")
 
 
-async def _post(webhook: Webhook, number: int, body: bytes) -> int:
+async def _post(webhook: Webhook, number: int, event: str) -> int:
     """Post an event, and return the HTTP status.
 
     Redirects are not followed: aiohttp would send a GET without the event.
     """
-    headers = {"Content-Type": "application/json", "User-Agent": USER_AGENT, "Gondolier-Event": str(number)}
+    body, headers = request_for(webhook.url, webhook.format, event)
+    headers |= {"User-Agent": USER_AGENT, "Gondolier-Event": str(number)}
     if webhook.secret_file:
         digest = hmac.new(read_own_secret(webhook.secret_file).encode(), body, hashlib.sha256).hexdigest()
         headers["Gondolier-Signature"] = f"sha256={digest}"

@@ -16,8 +16,8 @@ from core.backend.proposals.interview import Interview
 from core.backend.proposals.layout import Layout
 from core.backend.proposals.machines import survey_machines
 from core.model.document import parse
-from core.model.schema.acme import Acme
 from core.model.schema.declaration import require_environment_name
+from core.model.schema.duties import Acme
 from core.model.schema.strings import is_address, is_dns_name
 from core.support.errors import Refusal
 from core.support.spelling import counted

@@ -19,7 +19,7 @@ from core.cluster.spec.certificates import ACME_AGENTS
 from core.cluster.spec.layout import Node
 from core.cluster.spec.trusted_authorities import read_authorities
 from core.machines.state import Binary, DesiredState, Directory, File, Unit, stopped_units
-from core.model.schema.acme import Acme
+from core.model.schema.duties import Acme
 from core.providers.http_proxy import proxy_settings
 from core.store.secrets import read_secret
 

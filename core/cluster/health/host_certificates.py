@@ -15,7 +15,7 @@ from core.cluster.agent.gondolier_acme.settings import CONFIG_MAP, LEASE, NAME, 
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.acme import account_name
 from core.cluster.health.conditions import CHECK_TIMEOUT
-from core.model.schema.acme import Acme
+from core.model.schema.duties import Acme
 from core.support.cleaning import clean_line
 from core.support.errors import Trouble, Unknown
 from core.support.redact import redact

@@ -19,7 +19,7 @@ from core.cluster.waiting import api_problem
 from core.engine.step import Change, Report, Step
 from core.machines.ssh.connection import Connection
 from core.model.phases import Phase
-from core.model.schema.acme import Acme
+from core.model.schema.duties import Acme
 from core.support.errors import Unknown
 
 _TITLE = "host names for ACME"

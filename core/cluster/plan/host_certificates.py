@@ -17,7 +17,7 @@ from core.cluster.health.host_certificates import Finding, observe_hosts
 from core.cluster.waiting import api_problem, wait_until_done
 from core.engine.step import Change, Report, Step
 from core.model.phases import Phase
-from core.model.schema.acme import Acme
+from core.model.schema.duties import Acme
 from core.support.deadlines import Deadline
 
 _PATIENCE = TIMEOUT + 30

@@ -9,8 +9,8 @@ from pydantic import BaseModel
 from core.cluster.spec.trusted_authorities import read_authorities
 from core.model.base import BaseComponent, own_fields
 from core.model.environment import Environment
-from core.model.schema.acme import Acme
 from core.model.schema.api_server import Oidc
+from core.model.schema.duties import Acme
 from core.model.schema.env_values import SecretValue
 from core.model.schema.machine_settings import FileSecret
 from core.model.schema.registry import Registry

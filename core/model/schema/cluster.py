@@ -8,9 +8,9 @@ from typing import Annotated, Any, Literal
 from pydantic import AfterValidator, BeforeValidator, Field
 
 from core.model.base import BaseComponent, Boolean, Declared, Integer, invalid_value
-from core.model.schema.acme import Acme
 from core.model.schema.api_server import Api
 from core.model.schema.daemons import Daemons
+from core.model.schema.duties import Acme
 from core.model.schema.instance import Instance
 from core.model.schema.name_patterns import NamePattern
 from core.model.schema.node_groups import ControlPlane, Gateways, NodeGroup, Pool, Workers

@@ -7,14 +7,13 @@ from typing import Any
 
 import pytest
 
-from core.server.chat_formats import body_for
-from core.server.settings import FORMATS, Webhook
+from core.support.chat_formats import FORMATS, request_for
 
 TEXT = "lab: down: <!channel> <users/all> @everyone ``` & more"
 
 
-def body(url: str, text: str = TEXT, **fields: str) -> Any:
-    return json.loads(body_for(Webhook(url=url, **fields), json.dumps({"event": "incident", "text": text})))
+def body(url: str, text: str = TEXT, format: str | None = None) -> Any:
+    return json.loads(request_for(url, format, json.dumps({"event": "incident", "text": text}))[0])
 
 
 @pytest.mark.parametrize(
@@ -33,7 +32,7 @@ def test_the_url_chooses_the_format(url: str, fields: set[str]) -> None:
 
 
 def test_nobody_is_mentioned() -> None:
-    bodies = {name: body("https://chat.example.org", format=name) for name in FORMATS}
+    bodies = {name: body("https://chat.example.org", format=name) for name in FORMATS if name != "ntfy"}
     assert "<" not in bodies["slack"]["text"] and bodies["discord"]["allowed_mentions"] == {"parse": []}
     for text in (bodies[name]["text"] for name in ("mattermost", "google-chat")):
         assert "@everyone" not in text and "<users/all>" not in text and text.count("```") == 2
@@ -43,3 +42,10 @@ def test_nobody_is_mentioned() -> None:
 
 def test_a_long_text_fits_into_discord() -> None:
     assert len(body("https://discord.com/api/webhooks/1/x", "x" * 9000)["content"]) <= 2000
+
+
+@pytest.mark.parametrize(("health", "priority"), [("down", "high"), ("degraded", "default")])
+def test_ntfy_gets_the_text_itself_and_never_an_attachment(health: str, priority: str) -> None:
+    content, headers = request_for("https://ntfy.sh/topic", None, json.dumps({"text": "€" * 9000, "health": health}))
+    assert set(content.decode()) == {"€"} and len(content) <= 4096
+    assert headers["X-Priority"] == priority

@@ -1,25 +1,32 @@
-"""The body of an event for each chat service; its text mentions nobody, whatever it contains."""
+"""The request that brings an event to each chat service; its text mentions nobody, whatever it contains.
+
+Machines that send alerts get a copy of this module, so it needs only the standard library of Python 3.10.
+"""
 
 from __future__ import annotations
 
 import html
+import json
 from collections.abc import Callable, Mapping
+from typing import Literal, get_args
 from urllib.parse import urlsplit
 
-import msgspec
-
-from core.server.settings import Webhook
+Format = Literal["json", "slack", "mattermost", "discord", "google-chat", "teams", "ntfy"]
+FORMATS: tuple[Format, ...] = get_args(Format)
 
 _LONGEST = 1900
 """The maximum length of a message.
 
 Discord takes 2000 characters (its docs, "Execute Webhook"), Google Chat 32,000 bytes (`spaces.messages.create`).
 """
+_LONGEST_FOR_NTFY = 4000
+"""In bytes: ntfy turns a body of more than 4096 into an attachment (docs.ntfy.sh, "Publishing")."""
 _HOSTS = {
     "slack": ("hooks.slack.com",),
     "discord": ("discord.com", "discordapp.com"),
     "google-chat": ("chat.googleapis.com",),
     "teams": ("webhook.office.com", "logic.azure.com", "api.powerplatform.com"),
+    "ntfy": ("ntfy.sh",),
 }
 
 
@@ -67,17 +74,26 @@ _BODIES: Mapping[str, Callable[[str], object]] = {
 }
 
 
-def format_of(webhook: Webhook) -> str:
-    """The format that the settings name, else that of the URL's service. Discord also accepts Slack's format."""
-    url = urlsplit(webhook.url)
+def format_of(address: str, named: str | None) -> str:
+    """The `named` format, else that of the address's service. Discord also accepts Slack's format."""
+    url = urlsplit(address)
     known = (name for name, hosts in _HOSTS.items() if f".{url.hostname}".endswith(tuple(f".{host}" for host in hosts)))
     service = next(known, "json")
-    return webhook.format or ("slack" if service == "discord" and url.path.endswith("/slack") else service)
+    return named or ("slack" if service == "discord" and url.path.endswith("/slack") else service)
 
 
-def body_for(webhook: Webhook, event: str) -> bytes:
-    """The body to post for an event in JSON."""
-    if (name := format_of(webhook)) == "json":
-        return event.encode()
-    text = msgspec.json.decode(event)["text"]
-    return msgspec.json.encode(_BODIES[name](text if len(text) <= _LONGEST else f"{text[: _LONGEST - 1]}…"))
+def request_for(address: str, named: str | None, event: str) -> tuple[bytes, dict[str, str]]:
+    """The body and the headers to post for an event in JSON."""
+    name, fields, headers = format_of(address, named), json.loads(event), {"Content-Type": "application/json"}
+    if name == "json":
+        return event.encode(), headers
+    text = fields["text"] if len(fields["text"]) <= _LONGEST else f"{fields['text'][: _LONGEST - 1]}…"
+    if name == "ntfy":
+        return _ntfy(text, is_outage=fields.get("health") == "down")
+    return json.dumps(_BODIES[name](text), ensure_ascii=False, separators=(",", ":")).encode(), headers
+
+
+def _ntfy(text: str, *, is_outage: bool) -> tuple[bytes, dict[str, str]]:
+    """ntfy takes the text itself as the body, at the address of a topic."""
+    body = text.encode()[:_LONGEST_FOR_NTFY].decode(errors="ignore").encode()
+    return body, {"Content-Type": "text/plain; charset=utf-8", "X-Priority": "high" if is_outage else "default"}

@@ -1,4 +1,4 @@
-"""The model of the authority from which a cluster orders the certificates of its host names."""
+"""The models of what machines do by themselves: they order the certificates of host names, and send alerts."""
 
 from __future__ import annotations
 
