@@ -7,11 +7,16 @@ import os
 import sys
 import time
 from collections.abc import Mapping, Sequence
+from dataclasses import asdict
+from typing import TYPE_CHECKING
 
 import click
 
 from core.api.status import strip_name
 from core.support.cleaning import clean_line, clean_text
+
+if TYPE_CHECKING:
+    from core.api.home.events import Cost
 
 
 def say(text: str = "", *, err: bool = False) -> None:
@@ -66,15 +71,19 @@ class PlainPrinter:
 class JsonPrinter:
     """One JSON object a line: time (seconds since the epoch), component, machine, level, text.
 
-    The last one has time, state, message and simulated. `machine` is the component where it is about no single machine.
+    The last one has time, state, message, simulated and the `costs`. `machine` is the component where it is about no
+    single machine.
     """
+
+    def __init__(self) -> None:
+        self.costs: Sequence[Cost] = ()
 
     def line(self, component: str, machine: str, level: str, text: str) -> None:
         fields = {"component": component, "machine": machine, "level": level, "text": text}
         print_json_line({"time": time.time(), **fields})
 
     def end(self, state: str, message: str, *, simulated: bool = False) -> None:
-        fields = {"state": state, "message": message, "simulated": simulated}
+        fields = {"state": state, "message": message, "simulated": simulated, "costs": [*map(asdict, self.costs)]}
         print_json_line({"time": time.time(), **fields})
 
 

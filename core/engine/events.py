@@ -6,6 +6,7 @@ from typing import Literal, TypeAlias
 
 import msgspec
 
+from core.engine.cost import Cost
 from core.support.decodable import decodable
 from core.support.errors import Trouble
 
@@ -126,6 +127,16 @@ class RunFinished(Message, frozen=True, kw_only=True):
     text: str = ""
 
 
+class CostsMeasured(Message, frozen=True, kw_only=True):
+    """What the run has cost so far, and the ports whose answer its end has `awaited`; each replaces the one before.
+
+    Releases up to 0.4.0 fail on it, so followers get it only on request, and it has no position among a run's events.
+    """
+
+    costs: tuple[Cost, ...]
+    awaited: tuple[str, ...] = ()
+
+
 class EventsMissed(Message, frozen=True, kw_only=True):
     """This listener was too slow: `count` events before the next one were dropped. The store has all report lines."""
 
@@ -150,6 +161,7 @@ Event: TypeAlias = (
     | RunPaused
     | RunResumed
     | RunFinished
+    | CostsMeasured
     | EventsMissed
     | RequestRefused
 )

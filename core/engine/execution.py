@@ -17,6 +17,7 @@ from core.engine.policy import Policy, Retry
 from core.engine.report_context import reporting_to
 from core.engine.step import Change, Level, Loss, Report, Step
 from core.engine.tracebacks import log_step_traceback
+from core.engine.witness import NO_WITNESS, Witness
 from core.support.deadlines import Deadline
 from core.support.errors import Transient, Trouble, Unsettled
 from core.support.redact import redact
@@ -52,6 +53,7 @@ class Execution:
     cancelled: asyncio.Event
     early_probe: EarlyProbe | None = None
     consent: Consent = CONSENT_NOT_REQUIRED
+    witness: Witness = NO_WITNESS
     _announced: set[Loss] = field(default_factory=set)
     _started: float = 0.0
     _attempt: int = 0
@@ -127,10 +129,11 @@ class Execution:
         if not changes:
             return "done" if self._attempt else "unchanged"
         losses = await self._allowed_losses()
-        if self.cancelled.is_set():
-            raise CancelledCleanly
-        self._announce(losses)
-        await self._apply(changes)
+        async with self.witness.applying(self.step):
+            if self.cancelled.is_set():
+                raise CancelledCleanly
+            self._announce(losses)
+            await self._apply(changes)
         self._deadline.restart()
         self._activity = "had applied, but not yet verified,"
         remaining = await self.step.probe()

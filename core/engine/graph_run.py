@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from types import MappingProxyType
 
 from core.engine.consent import CONSENT_NOT_REQUIRED, Consent
+from core.engine.cost import Cost
 from core.engine.early_probes import EarlyProbe, EarlyProbes
 from core.engine.events import Outcome, RunState
 from core.engine.execution import Execution, StepResult, conclude
@@ -17,6 +18,7 @@ from core.engine.plan import describe_error
 from core.engine.policy import Policy
 from core.engine.step import Graph, Step
 from core.engine.tracebacks import log_step_traceback
+from core.engine.witness import NO_WITNESS, Witness
 
 SUCCESSFUL: frozenset[Outcome] = frozenset(("done", "unchanged"))
 NOT_STARTED = "not started: the run was cancelled"
@@ -40,6 +42,7 @@ class Result:
     step_results: Mapping[str, StepResult] = field(default_factory=lambda: MappingProxyType({}))
     failed: tuple[Failure, ...] = ()
     trouble: str = ""
+    costs: tuple[Cost, ...] = ()
 
     @property
     def counts(self) -> dict[str, int]:
@@ -62,10 +65,12 @@ class Runner:
         graph: Graph,
         policy: Policy | None = None,
         consent: Consent = CONSENT_NOT_REQUIRED,
+        witness: Witness = NO_WITNESS,
     ) -> None:
         self._journal = journal
         self._graph = graph
         self._consent = consent
+        self._witness = witness
         self._policy = policy or Policy()
         self._cancelled = asyncio.Event()
         self._immediately = asyncio.Event()
@@ -177,7 +182,7 @@ class Runner:
             if self._cancelled.is_set():
                 return await conclude(self._journal, step, StepResult("skipped", NOT_STARTED))
             step_result = await Execution(
-                step, self._journal, self._policy, self._cancelled, early_probe, self._consent
+                step, self._journal, self._policy, self._cancelled, early_probe, self._consent, self._witness
             ).run()
             if is_early_probe_valid and step_result.outcome == "unchanged":
                 self._unchanged.add(step.id)

@@ -5,12 +5,22 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import asdict, dataclass, replace
 from types import MappingProxyType
 
 from core.engine.bus import Bus
 from core.engine.consent import CONSENT_NOT_REQUIRED, Consent
-from core.engine.events import RunCancelled, RunFinished, RunPaused, RunResumed, RunStarted, StageStarted, StepInfo
+from core.engine.cost import Cost
+from core.engine.events import (
+    CostsMeasured,
+    RunCancelled,
+    RunFinished,
+    RunPaused,
+    RunResumed,
+    RunStarted,
+    StageStarted,
+    StepInfo,
+)
 from core.engine.graph_run import Result, Runner
 from core.engine.journal import Journal
 from core.engine.lock import BEAT_SECONDS, Lock, acquire
@@ -20,7 +30,9 @@ from core.engine.report_context import reporting_to
 from core.engine.run_socket import RunSocket
 from core.engine.step import Graph, Level, Report
 from core.engine.tracebacks import log_step_traceback
+from core.engine.witness import NO_WITNESS, Witness
 from core.store import Deployment, Draft, Store
+from core.store.costs import save_costs
 from core.support.errors import Trouble
 
 Stage = Callable[[Report], Awaitable[Graph]]
@@ -64,6 +76,8 @@ class Run:
         self._policy = policy or Policy()
         self.bus = bus or Bus()
         self._consent = CONSENT_NOT_REQUIRED
+        self._witness = NO_WITNESS
+        self._impatient = asyncio.Event()
         self._reason = ""
         self._immediately = False
         self._paused = False
@@ -77,6 +91,7 @@ class Run:
         Must be called in the run's event loop, for example from one of its signal handlers.
         """
         self._immediately = self._immediately or immediately or bool(self._reason)
+        self._impatient.set()
         if not self._reason:
             self._reason = reason
             grace = 0.0 if self._immediately else self._policy.grace
@@ -106,16 +121,16 @@ class Run:
         if self._runner is not None:
             (self._runner.pause if paused else self._runner.resume)()
 
-    async def execute(self, consent: Consent = CONSENT_NOT_REQUIRED) -> Result:
+    async def execute(self, consent: Consent = CONSENT_NOT_REQUIRED, witness: Witness = NO_WITNESS) -> Result:
         """Run all stages; when this returns or raises, the result is stored and the lock is released.
 
-        A step fails before it loses more than `consent` allows.
+        A step fails before it loses more than `consent` allows. The run succeeds only if the `witness` agrees.
 
         Raises:
             Refusal: another run is active, or the document is outdated. Nothing is recorded in that case.
             Trouble: the database or the run's socket is not usable.
         """
-        request, self._consent = self._request, consent
+        request, self._consent, self._witness = self._request, consent, witness
         lock = acquire(self._store, request.environment, request.owner)
         try:
             with self._store.transaction():
@@ -162,13 +177,26 @@ class Run:
         """Run the stages, and write the first and last lines of the report."""
         self._announce(lock, journal)
         with reporting_to(journal.report()):
-            result = await self._run_stages(journal)
+            async with self._witness.watching(journal.report(), self._show_costs):
+                result = await self._with_verdict(await self._run_stages(journal))
         if result.trouble:
             journal.line("", result.trouble, "error")
         outcome = {"succeeded": "finished", "failed": "failed", "cancelled": "was cancelled"}[result.state]
         level: Level = "info" if result.state == "succeeded" else "error"
         journal.line("", f"{self._request.action} {outcome}", level)
         return result
+
+    async def _with_verdict(self, result: Result) -> Result:
+        """Add what the witness says; a run that has not succeeded does not wait for it, and keeps its own reason."""
+        if result.state != "succeeded":
+            self._impatient.set()
+        verdict = await self._witness.conclude(self._impatient)
+        if result.state == "succeeded" and (verdict.cut_short or verdict.trouble):
+            result = replace(result, state="cancelled" if verdict.cut_short else "failed", trouble=verdict.trouble)
+        return replace(result, costs=verdict.costs)
+
+    def _show_costs(self, costs: Sequence[Cost], awaited: Sequence[str]) -> None:
+        self.bus.publish(CostsMeasured(time=self._policy.now(), costs=tuple(costs), awaited=tuple(awaited)))
 
     def _announce(self, lock: Lock, journal: Journal) -> None:
         deployment, record = journal.deployment, lock.record
@@ -216,7 +244,7 @@ class Run:
         except Exception as error:
             return Result("failed", trouble=self._describe_failure(journal, number, error))
         self._publish_stage(graph, number)
-        self._runner = Runner(journal, graph, self._policy, self._consent)
+        self._runner = Runner(journal, graph, self._policy, self._consent, self._witness)
         if self._paused:
             self._runner.pause()
         try:
@@ -281,6 +309,7 @@ class Run:
     async def _store_end(self, journal: Journal, result: Result) -> None:
         try:
             await journal.close()
+            save_costs(self._store, journal.deployment, [asdict(cost) for cost in result.costs])
         finally:
             self._store.deployments.end(journal.deployment.id, result.state)
 

@@ -14,7 +14,7 @@ from typing import Protocol
 import msgspec
 
 from core.engine.bus import Bus, Subscription
-from core.engine.events import Event, RequestRefused, RunCancelled, RunPaused, RunResumed, decode, encode
+from core.engine.events import CostsMeasured, Event, RequestRefused, RunCancelled, RunPaused, RunResumed, decode, encode
 from core.store.home import private_directory
 from core.support.decodable import decodable
 from core.support.errors import Trouble
@@ -29,11 +29,12 @@ _PLAIN = frozenset("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ01234567
 _log = logging.getLogger(__name__)
 
 
-class Request(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A request from a follower: one JSON object per line; `pause` is false to resume."""
+class Request(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
+    """A request from a follower: one JSON object per line; `pause` is false to resume, `costs` asks for those."""
 
     cancel: bool = False
     pause: bool | None = None
+    costs: bool = False
 
 
 class Controls(Protocol):
@@ -66,6 +67,7 @@ class RunSocket:
         self._server: asyncio.Server | None = None
         self._inode = 0
         self._followers: set[asyncio.Task[None]] = set()
+        self._with_costs: set[Subscription] = set()
 
     async def open(self) -> None:
         """Start listening.
@@ -106,7 +108,7 @@ class RunSocket:
 
     async def _follower(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         events = self._bus.subscribe(replay=True)
-        task = asyncio.ensure_future(_write_all(events, writer))
+        task = asyncio.ensure_future(self._write_all(events, writer))
         self._followers.add(task)
         requests = asyncio.ensure_future(self._requests(reader, events))
         try:
@@ -115,6 +117,7 @@ class RunSocket:
             requests.cancel()
             events.close()
             self._followers.discard(task)
+            self._with_costs.discard(events)
             writer.close()
 
     async def _requests(self, reader: asyncio.StreamReader, events: Subscription) -> None:
@@ -134,6 +137,10 @@ class RunSocket:
         except msgspec.DecodeError as error:
             _refuse(events, f"not a valid request: {error}")
             return
+        if request.costs:
+            self._with_costs.add(events)
+            if self._bus.latest_costs is not None:
+                events.put(self._bus.latest_costs)
         if request.cancel:
             self._run.cancel("cancelled by a follower")
         elif request.pause is not None:
@@ -141,17 +148,17 @@ class RunSocket:
                 f"{'paused' if request.pause else 'resumed'} by a follower"
             )
 
+    async def _write_all(self, events: Subscription, writer: asyncio.StreamWriter) -> None:
+        """Send events until they end or the follower disconnects."""
+        with suppress(ConnectionError):
+            async for event in events:
+                if events in self._with_costs or not isinstance(event, CostsMeasured):
+                    writer.write(encode(event) + b"\n")
+                    await writer.drain()
+
 
 def _refuse(events: Subscription, text: str) -> None:
     events.put(RequestRefused(time=time.time(), text=text))
-
-
-async def _write_all(events: Subscription, writer: asyncio.StreamWriter) -> None:
-    """Send events until they end or the follower disconnects."""
-    with suppress(ConnectionError):
-        async for event in events:
-            writer.write(encode(event) + b"\n")
-            await writer.drain()
 
 
 async def follow(home: Path, environment: str) -> AsyncGenerator[Event, None]:
@@ -167,8 +174,11 @@ async def follow(home: Path, environment: str) -> AsyncGenerator[Event, None]:
         return
     reader, writer = connection
     try:
+        writer.write(msgspec.json.encode(Request(costs=True)) + b"\n")
         async for line in _lines(reader):
-            yield decode(line)
+            # A run of release 0.4.0 refuses the request, and goes on.
+            if not isinstance(event := decode(line), RequestRefused):
+                yield event
     finally:
         writer.close()
 

@@ -9,6 +9,8 @@ from typing import Literal
 
 from core.api.home.events import (
     ApplyStarted,
+    Cost,
+    CostsMeasured,
     Event,
     EventsMissed,
     RunCancelled,
@@ -21,6 +23,7 @@ from core.api.home.events import (
     StepReported,
     StepRetried,
     StepStarted,
+    summarized,
 )
 from core.api.home.runs import RunRecord, StepRecord
 from core.api.status import DeploymentStatus, ReportLine
@@ -94,7 +97,7 @@ class RunView:
     """Built from a run's events while it is in progress, from its record afterwards.
 
     `incomplete` is True if events were lost, `saw_end` if the last one came. `part` is the number of the current part
-    and that of all: a rotation, for example, deploys several times.
+    and that of all: a rotation, for example, deploys several times. `costs` are those to show, the worst first.
     """
 
     def __init__(self, deployment: DeploymentStatus) -> None:
@@ -109,6 +112,8 @@ class RunView:
         self.part = (1, 1)
         self.stages: dict[str, list[StepView]] = {}
         self.clusters: list[str] = []
+        self.costs: Sequence[Cost] = ()
+        self._awaited_ports: Sequence[str] = ()
 
     @classmethod
     def recorded(cls, deployment: DeploymentStatus, record: RunRecord) -> RunView:
@@ -116,6 +121,7 @@ class RunView:
         view = cls(deployment)
         view.steps = {step.id: _recorded(step) for step in record.steps}
         view.lines = list(record.lines)
+        view.costs = summarized(record.costs)
         view._sort_into_stages()
         view.end(deployment)
         return view
@@ -168,6 +174,8 @@ class RunView:
         """What a run without a running step waits for."""
         if self.paused and not any(step.state == "working" for step in self.steps.values()):
             return "the run to be resumed"
+        if self._awaited_ports:
+            return f"an answer from {', '.join(self._awaited_ports)}"
         if self.steps:
             return ""
         return f"the plan: {self.lines[-1].text}" if self.lines else "the plan"
@@ -216,6 +224,8 @@ class RunView:
                 self.paused = isinstance(event, RunPaused)
             case RunFinished():
                 self.text, self.saw_end = event.text, True
+            case CostsMeasured():
+                self.costs, self._awaited_ports = summarized(event.costs), event.awaited
             case EventsMissed():
                 self.incomplete = True
 
@@ -265,6 +275,11 @@ class RunView:
             if step.state == "working" and _REMINDER not in event.text:
                 step.reason = event.text
         return ReportLine(event.number, event.time, event.component, event.level, event.text, event.target)
+
+
+def cost_state(cost: Cost) -> State:
+    """The state with whose mark a cost is shown."""
+    return "failed" if not cost.answers else "degraded" if cost.is_harmed else "ready"
 
 
 def is_notable(line: ReportLine) -> bool:

@@ -59,7 +59,7 @@ class TaskReport:
 
     async def _follow(self, number: int, printer: StagePrinter) -> None:
         async with aclosing(self._client.resumed_events(path_of(self._environment, "live-run"))) as stream:
-            events = (decode(sent.content) async for sent in stream if sent.name == "run")
+            events = (decode(sent.content) async for sent in stream if sent.name in ("run", "costs"))
             first = await anext(events, None)
             if isinstance(first, RunStarted) and first.deployment == number:
                 printer.event(first)

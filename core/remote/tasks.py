@@ -159,7 +159,7 @@ def outcome_of(task: Task) -> Outcome:
         if task.state != "refused" and isinstance(error, Refusal | NotFound | DocumentError):
             raise Trouble(task.failure.message)
         raise error
-    return Outcome("failed" if task.state == "interrupted" else task.state, task.message, task.simulated)
+    return Outcome("failed" if task.state == "interrupted" else task.state, task.message, task.simulated, task.costs)
 
 
 class Reporting:

@@ -1,4 +1,4 @@
-"""What follows a run's stages: what it waits for, what failed, and at its end the addresses and what to do next."""
+"""What follows a run's stages: what it waits for, what failed, its costs, and at its end the addresses and advice."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from core.api.status import EndpointStatus, strip_name
 from core.progress.addresses import owner_of, widest_endpoints
-from core.progress.run_view import RunView, StepView
+from core.progress.run_view import RunView, StepView, cost_state
 from core.support.periods import format_duration
 from tui.runs.stage_rows import Row
 from tui.widgets.glyphs import Glyphs
@@ -39,7 +39,7 @@ class Surroundings:
 
 def summary_rows(run: RunView, around: Surroundings, width: int, now: float, glyphs: Glyphs) -> list[Row]:
     """The sections that have lines, each after an empty line."""
-    sections = {"Failed": _failures(run, width, glyphs)}
+    sections = {"Failed": _failures(run, width, glyphs), "Visitors": _costs(run, width, glyphs)}
     if run.running:
         sections["Waiting for"] = _waiting(run, width, now, glyphs)
     else:
@@ -75,6 +75,13 @@ def _failures(run: RunView, width: int, glyphs: Glyphs) -> Iterator[Row]:
     yield from _rest(failed)
     if run.trouble:
         yield from map(Row, wrap_text((glyphs.mark("failed"), Span(" ")), glyphs.fold(run.trouble), width, "bad"))
+
+
+def _costs(run: RunView, width: int, glyphs: Glyphs) -> Iterator[Row]:
+    for cost in run.costs[:_MOST_STEPS]:
+        yield from map(Row, wrap_text((glyphs.mark(cost_state(cost)), Span(" ")), glyphs.fold(cost.text), width))
+    if len(run.costs) > _MOST_STEPS:
+        yield Row((Span(f"  and {len(run.costs) - _MOST_STEPS} more in the report", "dim"),))
 
 
 def _step_rows(step: StepView, after: Line, tone: Tone, width: int, glyphs: Glyphs) -> Iterator[Row]:

@@ -1,7 +1,9 @@
 """The events of a run, as the engine defines them."""
 
+from core.engine.cost import Cost, summarized
 from core.engine.events import (
     ApplyStarted,
+    CostsMeasured,
     Event,
     EventsMissed,
     Outcome,
@@ -21,6 +23,8 @@ from core.engine.events import (
 
 __all__ = [
     "ApplyStarted",
+    "Cost",
+    "CostsMeasured",
     "Event",
     "EventsMissed",
     "Outcome",
@@ -36,4 +40,5 @@ __all__ = [
     "StepReported",
     "StepRetried",
     "StepStarted",
+    "summarized",
 ]

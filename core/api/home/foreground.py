@@ -8,6 +8,7 @@ from typing import Protocol
 
 from core.api.home.losses import CONSENT_NOT_REQUIRED, Consent
 from core.api.home.printer import Printer
+from core.engine.cost import Cost
 
 
 @dataclass(frozen=True, slots=True)
@@ -17,6 +18,7 @@ class Outcome:
     state: str
     message: str
     simulated: bool = False
+    costs: tuple[Cost, ...] = ()
 
     @property
     def good(self) -> bool:

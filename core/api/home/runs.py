@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Protocol
 
 from core.api.status import DeploymentStatus, ReportLine
+from core.engine.cost import Cost
 from core.engine.step import Loss
 
 if TYPE_CHECKING:
@@ -104,12 +105,13 @@ class StepRecord:
 
 @dataclass(frozen=True, slots=True)
 class RunRecord:
-    """The record of a finished or live run; `document` is the deployed document."""
+    """The record of a finished or live run; `document` is the deployed document. It has `costs` once it has ended."""
 
     number: int
     document: str
     steps: tuple[StepRecord, ...]
     lines: tuple[ReportLine, ...]
+    costs: tuple[Cost, ...] = ()
 
 
 class RunsApi(Protocol):

@@ -5,12 +5,17 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import cast
 
+import msgspec
+
 from core.api.home.runs import RunRecord, StepRecord
 from core.api.status import ReportLine
+from core.engine.cost import Cost
+from core.store.costs import stored_costs
 from core.store.deployments import Deployment
 from core.store.journal import JournalEntry
 from core.store.lines import LineRecord
 from core.store.store import Store
+from core.support.decodable import decodable
 
 
 def recorded_run(store: Store, deployment: Deployment) -> RunRecord:
@@ -20,7 +25,8 @@ def recorded_run(store: Store, deployment: Deployment) -> RunRecord:
     for entry in store.journal.of(deployment.id):
         entries.setdefault(entry.step, []).append(entry)
     steps = tuple(_record(step_entries) for step_entries in entries.values())
-    return RunRecord(deployment.number, deployment.document, steps, lines)
+    costs = msgspec.convert(stored_costs(store, deployment), decodable(tuple[Cost, ...]))
+    return RunRecord(deployment.number, deployment.document, steps, lines, costs)
 
 
 def report_line(line: LineRecord) -> ReportLine:

@@ -51,7 +51,8 @@ def history(environment: str, number: int | None, as_json: bool) -> None:
 
 def _details(record: RunRecord) -> dict[str, Any]:
     keys = ("time", "component", "level", "text")
-    return {"document": record.document, "report": [{key: getattr(line, key) for key in keys} for line in record.lines]}
+    report = [{key: getattr(line, key) for key in keys} for line in record.lines]
+    return {"document": record.document, "report": report, "costs": [*map(asdict, record.costs)]}
 
 
 def _row(entry: DeploymentStatus) -> list[str]:

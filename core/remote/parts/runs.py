@@ -76,7 +76,7 @@ class ServerRuns:
     async def events(self, environment: str) -> AsyncGenerator[Event]:
         async with aclosing(self._client.resumed_events(path_of(environment, "live-run"))) as events:
             async for event in events:
-                if event.name == "run":
+                if event.name in ("run", "costs"):
                     yield decode(event.content)
 
     async def record(self, environment: str, number: int) -> RunRecord:

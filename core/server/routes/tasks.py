@@ -13,7 +13,7 @@ from fastapi import APIRouter, Header, Path, Response
 from core.api.home.runs import RunRecord
 from core.api.status import DeploymentStatus, ReportLine
 from core.api.team.tasks import ACTIVE, Message, Task
-from core.engine.events import EventsMissed, encode
+from core.engine.events import CostsMeasured, EventsMissed, encode
 from core.engine.run_socket import follow
 from core.server.access.callers import Caller
 from core.server.access.document_views import shown_document
@@ -118,7 +118,10 @@ async def list_component_lines(request: Viewer, component: Annotated[str, Path(m
     return list(await request.backend.runs.component_lines(request.name, component))
 
 
-@router.get("/environments/{environment}/live-run", **described("`run` with an event of the engine, and at last `end`"))
+@router.get(
+    "/environments/{environment}/live-run",
+    **described("`run` with an event of the engine, `costs` with those so far, and at last `end`"),
+)
 async def follow_live_run(
     request: Viewer,
     last_event_id: Annotated[str, Header(pattern=r"^([0-9]{1,15}-[0-9]{1,15})?$", description=_RESUMING)] = "",
@@ -135,6 +138,10 @@ async def _run_events(request: NamedRequest, last: str) -> AsyncGenerator[bytes]
         position = 0
         async with aclosing(follow(request.service.home, request.name)) as events:
             async for happened in events:
+                if isinstance(happened, CostsMeasured):
+                    # Under a name of its own, which clients that cannot decode it skip.
+                    yield event("costs", encode(happened))
+                    continue
                 position += happened.count if isinstance(happened, EventsMissed) else 1
                 if position > after:
                     yield event("run", encode(shown_event(request.caller, request.name, happened)), f"{run}-{position}")

@@ -13,6 +13,7 @@ from core.api.home import orders
 from core.api.home.orders import Order
 from core.api.team.errors import Failure
 from core.api.team.tasks import ACTIVE, Task, TaskState
+from core.engine.cost import Cost
 from core.engine.lock import mark_interrupted
 from core.environment.runs import SCALINGS
 from core.server.service import Service
@@ -35,6 +36,7 @@ def finish(
     *,
     simulated: bool = False,
     failure: Failure | None = None,
+    costs: tuple[Cost, ...] = (),
 ) -> Task:
     """Store a task's result and announce it, in one transaction. A task that has already ended is left as it is."""
 
@@ -42,7 +44,13 @@ def finish(
         if record.task.state not in ACTIVE:
             return record
         task = replace(
-            record.task, state=state, ended=time.time(), message=message, simulated=simulated, failure=failure
+            record.task,
+            state=state,
+            ended=time.time(),
+            message=message,
+            simulated=simulated,
+            failure=failure,
+            costs=costs,
         )
         subject = f"{task.action} {task.target}".strip()
         text = f"{task.environment}: {subject} by {task.owner} {state}: {message}"

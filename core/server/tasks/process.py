@@ -56,7 +56,15 @@ class TaskProcess:
         ending = await runner.run(self._execute(backend, record), backend.foreground.cancel)
         # "refused" promises that nothing was changed.
         state = "failed" if ending.state == "refused" and (self._run or record.task.run) else ending.state
-        finish(self._service, self._number, state, ending.message, simulated=ending.simulated, failure=ending.failure)
+        finish(
+            self._service,
+            self._number,
+            state,
+            ending.message,
+            simulated=ending.simulated,
+            failure=ending.failure,
+            costs=ending.costs,
+        )
 
     async def _execute(self, backend: Backend, record: TaskRecord) -> Outcome:
         self._require_right(record)
