@@ -4,19 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import json
-import shlex
 import time
 from datetime import datetime
 from typing import Any
 
 from core.api.views import GatewayView, PublicationView
-from core.backend.machines.haproxy import COMMANDS, HaproxyStatus, parse
 from core.cluster.daemons.gateway import STATUS
+from core.cluster.daemons.haproxy_statistics import COMMAND, HaproxyStatus, parse
 from core.machines.ssh.connection import Connection
 from core.support.errors import Trouble
 
-_SOCKET = "/run/haproxy/admin.sock"
-COMMAND = f"printf '%s\\n' {shlex.quote(COMMANDS)} | socat -t3 - UNIX-CONNECT:{_SOCKET}"
 _NOTHING = HaproxyStatus("", 0, 0, 0, 0, ())
 
 

@@ -21,8 +21,16 @@ def record_endpoints(context: EnvironmentContext, component: str, endpoints: Seq
 
 def recorded_endpoints(context: EnvironmentContext, component: str) -> list[Endpoint]:
     """The recorded endpoints of a component."""
-    return [
-        msgspec.convert(asdict(record), decodable(Endpoint))
-        for record in context.store.endpoints.list(context.name)
-        if record.component == component
-    ]
+    return [_endpoint(record) for record in context.store.endpoints.list(context.name) if record.component == component]
+
+
+def endpoints_by_component(context: EnvironmentContext) -> dict[str, list[Endpoint]]:
+    """The recorded endpoints of all components."""
+    endpoints: dict[str, list[Endpoint]] = {}
+    for record in context.store.endpoints.list(context.name):
+        endpoints.setdefault(record.component, []).append(_endpoint(record))
+    return endpoints
+
+
+def _endpoint(record: EndpointRecord) -> Endpoint:
+    return msgspec.convert(asdict(record), decodable(Endpoint))

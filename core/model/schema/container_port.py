@@ -6,7 +6,7 @@ from typing import Annotated, Self
 
 from pydantic import Field, model_validator
 
-from core.model.base import Declared, Integer, invalid_value
+from core.model.base import Boolean, Declared, Integer, invalid_value
 from core.model.schema.labels import AnnotationKey
 from core.model.schema.scope import Protocol, Scope
 from core.model.schema.strings import Content, DnsName
@@ -17,17 +17,19 @@ PortNumber = Annotated[Integer, Field(ge=1, le=65535, description="a whole numbe
 class ApplicationPort(Declared):
     """A port that a container listens on, and the scope in which it is visible.
 
-    With a `host`, an Ingress publishes it under this name; `annotations` are those of the Ingress.
+    With a `host`, an Ingress publishes it under this name; `annotations` are those of the Ingress. Without `check`,
+    it gets no requests from Gondolier, and does not count for the health.
     """
 
     port: PortNumber
     scope: Scope = Field(Scope.INTERNAL, description="one of host, internal, cloud, public")
     protocol: Protocol = Field(Protocol.TCP, description="one of TCP, UDP")
     host: DnsName | None = None
-    # Left out if empty, so that the digests of applications without them are those of earlier releases.
+    # These are left out if unset, so that the digests of applications without them are those of earlier releases.
     annotations: dict[AnnotationKey, Content] = Field(
         default_factory=dict, exclude_if=lambda value: not value, description="a mapping of annotation to text"
     )
+    check: Boolean = Field(True, exclude_if=lambda value: value, description="true or false")
 
     def __hash__(self) -> int:
         return hash((self.port, self.scope, self.protocol, self.host))

@@ -9,8 +9,8 @@ from dataclasses import dataclass
 
 from core.api.views import ProxyView, ServerView
 
-COMMANDS = "show info;show stat"
-"""Both commands are sent together; an empty line separates the answers."""
+COMMAND = "printf '%s\\n' 'show info;show stat' | socat -t3 - UNIX-CONNECT:/run/haproxy/admin.sock"
+"""Asks a gateway's HAProxy; an empty line separates the two answers."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,7 +26,7 @@ class HaproxyStatus:
 
 
 def parse(text: str) -> HaproxyStatus:
-    """Parse the answer to `COMMANDS`; frontends and backends must have the names that the gateway agent gives them.
+    """Parse the answer to `COMMAND`; frontends and backends must have the names that the gateway agent gives them.
 
     Raises:
         ValueError: the text has another format.

@@ -1,0 +1,48 @@
+"""The scripts that try the way of visitors, and the pod network."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import re
+
+from core.simulator.shell.calls import Call
+from core.simulator.shell.scripts import script
+from core.support.visitor import REFUSED, SILENT, Answer, Request
+
+
+class _Page(bytearray):
+    """Collects what a handler writes."""
+
+    def write(self, data: bytes) -> None:
+        self.extend(data)
+
+    async def drain(self) -> None:
+        pass
+
+    def close(self) -> None:
+        pass
+
+
+@script(r"# Sends harmless requests, as a visitor would\.")
+async def visit(call: Call, text: str) -> int:
+    """Sends the requests of standard input along the machine's routes; simulated applications have no TLS."""
+    requests = [Request(*fields) for fields in json.loads(await call.stdin.read())]
+    call.out(json.dumps(await asyncio.gather(*(_answer(call, request) for request in requests))))
+    return 0
+
+
+async def _answer(call: Call, request: Request) -> Answer:
+    handler = call.world.route(call.machine, request.address, request.port)
+    if handler is None or request.path is None:
+        return Answer("" if handler else REFUSED)
+    reader, page = asyncio.StreamReader(), _Page()
+    reader.feed_data(f"GET {request.path} HTTP/1.1\r\n\r\n".encode())
+    reader.feed_eof()
+    try:
+        async with asyncio.timeout(request.timeout):
+            await handler(reader, page)
+    except TimeoutError:
+        return Answer(SILENT)
+    status = re.match(rb"HTTP/1\.1 (\d{3})", page)
+    return Answer(status=int(status[1])) if status else Answer("closed without an answer")

@@ -1,0 +1,209 @@
+# Sends harmless requests, as a visitor would.
+"""Requests to applications that do them no harm, sent side by side.
+
+This file also runs on machines, so it needs nothing but the standard library of Python 3.10. As a program, it reads
+requests from standard input and prints their answers, both as JSON.
+"""
+
+from __future__ import annotations
+
+import errno
+import json
+import os
+import re
+import socket
+import struct
+import sys
+import threading
+import time
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from typing import TYPE_CHECKING, NamedTuple, TypeVar
+
+if TYPE_CHECKING:
+    import ssl
+
+TIMEOUT = 2.0
+"""The usual patience in seconds. It covers one lost packet, which Linux repeats after a second."""
+
+SILENT, REFUSED, UNTRUSTED = "no answer", "connection refused", "untrusted certificate"
+"""The errors of an answer that callers tell apart."""
+
+CAN_KNOCK = hasattr(socket, "TCP_QUICKACK")
+"""Whether this system can try a port without its application noticing."""
+
+_AT_ONCE = 200
+_MAX_PAGE = 65536
+_PAGE_SECONDS = 0.25
+_NO_ROUTE = b"\r\n\r\n404 page not found\n"
+
+Result = TypeVar("Result")
+
+
+class Request(NamedTuple):
+    """An HTTP GET of `path`; without a path, a knock: a connection that is reset before the application sees it.
+
+    `host` is the name for HTTP and TLS, by default the address. With `verify`, the certificate must be trusted.
+    """
+
+    address: str
+    port: int
+    path: str | None = None
+    host: str = ""
+    tls: bool = False
+    verify: bool = False
+    timeout: float = TIMEOUT
+
+
+class Answer(NamedTuple):
+    """The HTTP `status`, 0 for a knock, or else the `error`.
+
+    With `no_route`, the page is the 404 of Go's HTTP server. Traefik sends it for a name that it does not know, but
+    so do applications in Go.
+    """
+
+    error: str = ""
+    status: int = 0
+    seconds: float = 0.0
+    no_route: bool = False
+
+    @property
+    def served(self) -> bool:
+        """Whether somebody has answered; a 401 or 404 is an answer, a 500 or 502 is none."""
+        return not self.error and self.status < 500
+
+    @property
+    def text(self) -> str:
+        return self.error or (f"status {self.status}" if self.status else "connected")
+
+
+def ask(requests: Sequence[Request]) -> list[Answer]:
+    """The answers, in the order of the requests. Blocking; each request ends within its timeout."""
+    batches = (requests[start : start + _AT_ONCE] for start in range(0, len(requests), _AT_ONCE))
+    return [answer for batch in batches for answer in _ask_at_once(batch)]
+
+
+async def ask_all(requests: Sequence[Request]) -> list[Answer]:
+    """`ask` for an event loop."""
+    return await in_thread(lambda: ask(requests)) if requests else []
+
+
+async def in_thread(work: Callable[[], Result]) -> Result:
+    """The result of blocking work. Unlike a thread of the loop's own pool, this one does not delay the process' end."""
+    import asyncio
+    from concurrent.futures import Future
+
+    future: Future[Result] = Future()
+
+    def run() -> None:
+        try:
+            future.set_result(work())
+        except Exception as error:
+            future.set_exception(error)
+
+    future.set_running_or_notify_cancel()
+    threading.Thread(target=run, daemon=True).start()
+    return await asyncio.wrap_future(future)
+
+
+def _ask_at_once(requests: Sequence[Request]) -> list[Answer]:
+    """A socket's timeout covers neither the resolver nor an answer that trickles, so late threads are left behind."""
+    answers = [Answer(SILENT, seconds=request.timeout) for request in requests]
+    trust = _tls_context(verify=True) if any(request.verify for request in requests) else None
+
+    def run(index: int) -> None:
+        answers[index] = _answer(requests[index], trust)
+
+    threads = [threading.Thread(target=run, args=(index,), daemon=True) for index in range(len(requests))]
+    for thread in threads:
+        thread.start()
+    started = time.monotonic()
+    for thread, request in zip(threads, requests, strict=True):
+        thread.join(max(0.0, started + request.timeout + _PAGE_SECONDS - time.monotonic()))
+    return list(answers)
+
+
+def _answer(request: Request, trust: ssl.SSLContext | None) -> Answer:
+    started = time.monotonic()
+    try:
+        answer = _knock(request) if request.path is None else _get(request, trust)
+    except (OSError, UnicodeError) as error:
+        answer = Answer(_describe(error))
+    return answer._replace(seconds=time.monotonic() - started)
+
+
+def _knock(request: Request) -> Answer:
+    """Linux holds back the last packet of the handshake, and the reset overtakes it: `accept` never returns.
+
+    So MySQL counts no failed handshake, of which it allows a host 100 (`max_connect_errors`). HAProxy's checks work
+    in the same way (haproxy, src/proto_tcp.c, `CONNECT_DELACK_ALWAYS`).
+    """
+    family, kind, _, _, place = socket.getaddrinfo(request.address, request.port, type=socket.SOCK_STREAM)[0]
+    with socket.socket(family, kind) as connection:
+        connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        if CAN_KNOCK:
+            connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_QUICKACK, 0)
+        connection.settimeout(request.timeout)
+        connection.connect(place)
+    return Answer()
+
+
+def _get(request: Request, trust: ssl.SSLContext | None) -> Answer:
+    host = request.host or (f"[{request.address}]" if ":" in request.address else request.address)
+    head = f"GET {request.path} HTTP/1.1\r\nHost: {host}\r\nUser-Agent: gondolier-health\r\nConnection: close\r\n\r\n"
+    with _connect(request, trust) as connection:
+        connection.sendall(head.encode())
+        page = _read_page(connection)
+    if status := re.match(rb"HTTP/\d\.\d (\d{3})", page):
+        return Answer(status=int(status[1]), no_route=page.endswith(_NO_ROUTE))
+    return Answer("the answer is not HTTP" if page else "closed without an answer")
+
+
+def _connect(request: Request, trust: ssl.SSLContext | None) -> socket.socket:
+    connection = socket.create_connection((request.address, request.port), request.timeout)
+    if not request.tls:
+        return connection
+    with connection:
+        context = trust if trust and request.verify else _tls_context(verify=False)
+        return context.wrap_socket(connection, server_hostname=request.host or request.address)
+
+
+def _tls_context(*, verify: bool) -> ssl.SSLContext:
+    """Nothing secret is sent, so a certificate matters only where it is the subject of the request."""
+    import ssl
+
+    if verify:
+        return ssl.create_default_context()
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    return context
+
+
+def _read_page(connection: socket.socket) -> bytes:
+    """The beginning of an answer. A usual page is read to its end, so that the server logs no broken connection."""
+    page, end = connection.recv(_MAX_PAGE), time.monotonic() + _PAGE_SECONDS / 2
+    with suppress(OSError):
+        while page and len(page) < _MAX_PAGE and (left := end - time.monotonic()) > 0:
+            connection.settimeout(left)
+            if not (more := connection.recv(_MAX_PAGE)):
+                break
+            page += more
+    return page
+
+
+def _describe(error: Exception) -> str:
+    if reason := getattr(error, "verify_message", ""):
+        return f"{UNTRUSTED} ({reason.rstrip('.')})"
+    if isinstance(error, TimeoutError):
+        return SILENT
+    if hasattr(error, "library"):
+        return "the TLS handshake failed"
+    number = getattr(error, "errno", None)
+    if number == errno.ECONNREFUSED:
+        return REFUSED
+    # The resolver's errors have negative numbers.
+    return (os.strerror(number) if number and number > 0 else getattr(error, "strerror", "") or str(error)).lower()
+
+
+if __name__ == "__main__":
+    json.dump(ask([Request(*fields) for fields in json.load(sys.stdin)]), sys.stdout)
