@@ -12,7 +12,7 @@ from cryptography import x509
 
 from core.cluster.agent.gondolier_acme.records import certificate_name, decode
 from core.cluster.daemons.acme import account_name
-from core.model.schema.acme import Acme
+from core.model.schema.duties import Acme
 
 SAMPLE = (Path(__file__).with_name("acme") / "acme.json").read_bytes()
 
