@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus, Health, Impact, NodeStatus
+from core.api.status import SERVED, ComponentStatus, ConditionStatus, EnvironmentStatus, Health, Impact, NodeStatus
 from core.support.lazy_dataclasses import dataclass
 
 REACHABLE = "Reachable"
@@ -58,9 +58,14 @@ def verdicts_of(status: EnvironmentStatus) -> list[Verdict]:
     return sorted(verdicts, key=_urgency)
 
 
-def _urgency(verdict: Verdict) -> tuple[int, bool]:
+def _urgency(verdict: Verdict) -> tuple[int, bool, bool]:
     is_cluster = verdict.component is not None and verdict.component.kind == "KubernetesCluster"
-    return _WORST_FIRST.index(verdict.health), is_cluster and verdict.health == "down"
+    return _WORST_FIRST.index(verdict.health), is_cluster and verdict.health == "down", not _is_observed(verdict)
+
+
+def _is_observed(verdict: Verdict) -> bool:
+    """Whether requests have shown an outage, and so its hop."""
+    return verdict.health == "down" and verdict.condition is not None and verdict.condition.type == SERVED
 
 
 def _faults(component: ComponentStatus) -> Iterator[Verdict]:
@@ -71,6 +76,8 @@ def _faults(component: ComponentStatus) -> Iterator[Verdict]:
         health = condition_health(component, condition)
         cause = f"{component.name}: {(health == 'degraded' and _silence(component)) or message}"
         yield Verdict(health, cause, component, condition)
+    if any(each.type in (SERVED, REACHABLE) and each.reason == "Unreachable" for each in component.conditions):
+        return
     for application in (application for application in component.applications if not application.reachable):
         cause = f"{component.name}: {application.name} has no ready replica"
         yield Verdict("down", cause, component, application=application.name)
@@ -130,6 +137,9 @@ def failing_gateways(cluster: ComponentStatus) -> list[NodeStatus]:
 
 
 def _with_reachability(component: ComponentStatus, cluster: ComponentStatus | None) -> ComponentStatus:
+    """Infer from nodes and gateways what no request has shown."""
+    if any(condition.type == SERVED and condition.status != "Unknown" for condition in component.conditions):
+        return component
     obstacle = _obstacle(component, cluster) if cluster and cluster.seen is None and component.ready_replicas else None
     if obstacle is None:
         return component

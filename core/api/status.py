@@ -11,8 +11,11 @@ from core.support.lazy_dataclasses import dataclass
 Truth = Literal["True", "False", "Unknown"]
 Health = Literal["well", "degraded", "down", "unknown"]
 
-REBOOT_REQUIRED, EMERGENCY_ACCESS = NOTICES = "RebootRequired", "EmergencyAccess"
-"""Conditions that are there only while they are true, and do not count towards `Ready`."""
+REBOOT_REQUIRED, EMERGENCY_ACCESS, OUT_OF_REACH = NOTICES = "RebootRequired", "EmergencyAccess", "OutOfReach"
+"""Conditions that are there only while they are true, and count neither towards `Ready` nor for the health."""
+
+SERVED, PODS_CONNECTED = "Served", "PodsConnected"
+"""The conditions for what requests get on the way of visitors, and packets between pods; without these, they lack."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,7 +111,7 @@ class InstanceStatus:
 
 @dataclass(frozen=True, slots=True)
 class ApplicationStatus:
-    """An application is `reachable` while it has a ready replica and, if it is published, a gateway.
+    """An application is `reachable` while it has a ready replica, and each of its ports leads there.
 
     One of a manifest or a release is a workload of this `kind` in this `namespace`.
     """

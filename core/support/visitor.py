@@ -32,7 +32,9 @@ SILENT, REFUSED, UNTRUSTED = "no answer", "connection refused", "untrusted certi
 CAN_KNOCK = hasattr(socket, "TCP_QUICKACK")
 """Whether this system can try a port without its application noticing."""
 
-_AT_ONCE = 200
+AT_ONCE = 200
+"""The number of requests in flight, well below the usual limit of 1024 open files."""
+
 _MAX_PAGE = 65536
 _PAGE_SECONDS = 0.25
 _NO_ROUTE = b"\r\n\r\n404 page not found\n"
@@ -79,7 +81,7 @@ class Answer(NamedTuple):
 
 def ask(requests: Sequence[Request]) -> list[Answer]:
     """The answers, in the order of the requests. Blocking; each request ends within its timeout."""
-    batches = (requests[start : start + _AT_ONCE] for start in range(0, len(requests), _AT_ONCE))
+    batches = (requests[start : start + AT_ONCE] for start in range(0, len(requests), AT_ONCE))
     return [answer for batch in batches for answer in _ask_at_once(batch)]
 
 

@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 
 from core.api.health import REACHABLE, verdict_of
 from core.api.objects import ClusterRef, Target
-from core.api.status import ComponentStatus, EnvironmentStatus
+from core.api.status import PODS_CONNECTED, SERVED, ComponentStatus, EnvironmentStatus
 from core.environment.context import EnvironmentContext
 from core.kube.diagnosis.explaining import explain
 from core.kube.tables.kinds import NODE, known_kind
@@ -21,7 +21,10 @@ _SECONDS = 5.0
 
 async def with_diagnosis(context: EnvironmentContext, status: EnvironmentStatus) -> EnvironmentStatus:
     """The status with a diagnosis as its cause. If the diagnosis fails or finds nothing, the status is unchanged."""
-    component = verdict_of(status).component
+    verdict = verdict_of(status)
+    if verdict.condition is not None and verdict.condition.type in (SERVED, PODS_CONNECTED):
+        return status
+    component = verdict.component
     target = _target(status.environment, component) if component and status.health != "unknown" else None
     if target is not None:
         with suppress(Trouble, OSError, TimeoutError, Unknown):

@@ -71,8 +71,11 @@ async def _observed(context: EnvironmentContext, record: EnvironmentRecord) -> E
             for component in context.environment.components
         )
         return replace(declared, components=unseen, trouble=str(trouble) or "the provider does not answer")
-    parts = await asyncio.gather(*(_probe(context, component) for component in context.environment.components))
-    return replace(declared, components=tuple(parts), taken=time.time())
+    from core.environment.visits.evidence import gather_evidence, with_evidence
+
+    probes = asyncio.gather(*(_probe(context, component) for component in context.environment.components))
+    parts, evidence = await asyncio.gather(probes, gather_evidence(context))
+    return replace(declared, components=with_evidence(parts, evidence, context.name), taken=time.time())
 
 
 async def _probe(context: EnvironmentContext, component: Component) -> ComponentStatus:

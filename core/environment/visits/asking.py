@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import math
 import shlex
 from collections.abc import Sequence
 from functools import cache
@@ -20,7 +21,8 @@ async def ask_from(connection: Connection, requests: Sequence[Request]) -> list[
     """The answers that a gateway or a Docker host gets, both of which have Python. Raises `Trouble` if it fails."""
     if not requests:
         return []
-    patience = _START_SECONDS + max(request.timeout for request in requests)
+    batches = math.ceil(len(requests) / visitor.AT_ONCE)
+    patience = _START_SECONDS + batches * max(request.timeout for request in requests)
     completed = await connection.run(_command(), stdin=json.dumps(requests), timeout=patience)
     try:
         return [Answer(*fields) for fields in json.loads(completed.stdout)]

@@ -110,7 +110,7 @@ def _service_route(site: Site, port: _Port) -> Route | None:
 def _ingress_routes(site: Site, name: ObjectRef, ingress: Object, ports: list[_Port]) -> Iterator[Route]:
     spec, annotations = _part(ingress, "spec"), _part(ingress, "metadata", "annotations")
     chosen = spec.get("ingressClassName") or annotations.get("kubernetes.io/ingress.class") or INGRESS_CLASS
-    is_visited = (site.ingress and chosen == INGRESS_CLASS) or not site.gateways
+    is_visited = site.ingress and chosen == INGRESS_CLASS
     secured = {host for entry in spec.get("tls") or () for host in entry.get("hosts") or ()}
     for rule in spec.get("rules") or ():
         host = str(rule.get("host") or "")

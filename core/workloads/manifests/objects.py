@@ -60,8 +60,11 @@ def declared_custom_kinds(components: Iterable[KubernetesManifest]) -> Iterator[
 
 
 def differs(desired: DesiredObject, live: Object | None) -> bool:
-    """Whether an object is missing or was applied from other content."""
+    """Whether an object is missing, was applied from other content, or is a Service that selects other pods."""
     if live is None:
+        return True
+    selector = (desired.body.get("spec") or {}).get("selector") if desired.name.built_in == "Service" else None
+    if selector and selector != live.get("spec", {}).get("selector"):
         return True
     live_digest = live["metadata"].get("annotations", {}).get(DIGEST)
     return bool(live_digest != desired.body["metadata"]["annotations"][DIGEST])

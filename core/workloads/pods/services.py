@@ -70,8 +70,11 @@ class Services:
 
 
 def _is_current(desired: DesiredService) -> bool:
+    """An edit by hand leaves the digest as it is, so what decides where connections go is compared, too."""
     live = desired.live
-    return live is not None and live.metadata.annotations.digest == digest_of(desired.manifest)
+    if live is None or live.metadata.annotations.digest != digest_of(desired.manifest):
+        return False
+    return _summary(live, desired.manifest) == summarise_object(desired.manifest)
 
 
 def _change(desired: DesiredService) -> Change:
@@ -79,7 +82,12 @@ def _change(desired: DesiredService) -> Change:
     after = summarise_object(desired.manifest)
     if desired.live is None:
         return Change("create", subject, after=after)
-    return Change("update", subject, before=summarise_object(_as_object(desired.live)), after=after)
+    return Change("update", subject, before=_summary(desired.live, desired.manifest), after=after)
+
+
+def _summary(live: ServiceRow, manifest: dict[str, Any]) -> str:
+    is_astray = live.spec.selector != manifest["spec"]["selector"]
+    return summarise_object(_as_object(live)) + "\nselects other pods" * is_astray
 
 
 def _as_object(row: ServiceRow) -> dict[str, Any]:

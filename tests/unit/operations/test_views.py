@@ -6,7 +6,8 @@ import json
 
 import pytest
 
-from core.backend.machines import etcd, gateway, haproxy
+from core.backend.machines import etcd, gateway
+from core.cluster.daemons import haproxy_statistics as haproxy
 from core.support.errors import Trouble
 
 _ADMIN = """\

@@ -1,0 +1,184 @@
+"""Checks routes from their entrances: one request for each, and a trial of every hop where that leaves doubt."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from itertools import groupby
+
+from core.api.status import Health
+from core.cluster.daemons import haproxy_statistics
+from core.environment.context import EnvironmentContext
+from core.environment.visits.asking import ask_from
+from core.environment.visits.backends import Backend, Objects, read_objects
+from core.environment.visits.firewall import watching_firewalls
+from core.environment.visits.hops import Answers, Servers, Trial, Way
+from core.environment.visits.route import Entrance, Route
+from core.environment.visits.routes import API_SECONDS, entrances, has_api
+from core.machines.ssh.connection import Connection
+from core.support.errors import Trouble, Unknown
+from core.support.visitor import TIMEOUT, Answer, Request
+
+_PATIENCE = 5.0
+"""Seconds for the second requests to an application, which may only be slow."""
+
+_MAX_TRIALS = 20
+"""The number of routes whose hops are tried from one entrance; so many failing ports have a common cause."""
+
+
+@dataclass(frozen=True, slots=True)
+class Finding:
+    """The health of a route, with its cause; "unknown" without evidence. `through` are the entrances that serve it.
+
+    A `gap` is in the route's objects, so that no request is needed to know of it.
+    """
+
+    route: Route
+    health: Health
+    cause: str = ""
+    through: tuple[str, ...] = ()
+    gap: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class _Visit:
+    """The outcome of a route at one entrance; `served` is None if its requests could not be sent."""
+
+    machine: str
+    served: bool | None
+    fault: str = ""
+
+
+async def check_routes(context: EnvironmentContext, routes: Sequence[Route]) -> list[Finding]:
+    """A finding for each route, after `context.observe`. Machines that did not answer then are not asked."""
+    sites = [list(group) for _, group in groupby(sorted(routes, key=_site), key=_site)]
+    findings = await asyncio.gather(*(_check_site(context, group) for group in sites))
+    return [finding for of_site in findings for finding in of_site]
+
+
+def _site(route: Route) -> str:
+    return route.site
+
+
+async def _check_site(context: EnvironmentContext, routes: Sequence[Route]) -> list[Finding]:
+    objects = await _objects(context, routes)
+    gaps = {route: gap for route in routes if objects and (gap := objects.gap(route))}
+    visited = [each for each in routes if each.port and each not in gaps and not (objects and objects.is_foreign(each))]
+    doors = [entrance for entrance in entrances(context, routes[0]) if entrance.machine in context.facts]
+    by_entrance = await asyncio.gather(*(_visit(context, door, visited, objects or Objects()) for door in doors))
+    visits = {route: [of_entrance[route] for of_entrance in by_entrance] for route in visited}
+    return [
+        Finding(route, "down", gaps[route], gap=True) if route in gaps else _finding(route, visits.get(route, ()))
+        for route in routes
+    ]
+
+
+def _finding(route: Route, visits: Sequence[_Visit]) -> Finding:
+    through = tuple(visit.machine for visit in visits if visit.served)
+    if faults := [visit.fault for visit in visits if visit.fault and visit.served is not None]:
+        return Finding(route, "degraded" if through else "down", faults[0], through)
+    if through:
+        return Finding(route, "well", through=through)
+    return Finding(route, "unknown", visits[0].fault if visits else "")
+
+
+async def _objects(context: EnvironmentContext, routes: Sequence[Route]) -> Objects | None:
+    """None on a Docker host, and where the API fails, which other conditions report, or forbids a list."""
+    with suppress(Trouble, OSError, Unknown):
+        async with asyncio.timeout(API_SECONDS):
+            if routes[0].backing and has_api(context, routes[0].site):
+                return await read_objects(await context.api(routes[0].site)(), context.tenant, routes)
+    return None
+
+
+async def _visit(
+    context: EnvironmentContext, entrance: Entrance, routes: Sequence[Route], objects: Objects
+) -> dict[Route, _Visit]:
+    try:
+        return await _Visitor(context, entrance, objects).visit(routes) if routes else {}
+    except (Trouble, OSError) as trouble:
+        return dict.fromkeys(routes, _Visit(entrance.machine, None, f"no request can be sent: {trouble}"))
+
+
+@dataclass(frozen=True, slots=True)
+class _Visitor:
+    """Visits routes from one entrance."""
+
+    context: EnvironmentContext
+    entrance: Entrance
+    objects: Objects
+
+    async def visit(self, routes: Sequence[Route]) -> dict[Route, _Visit]:
+        """A route with a pod on a silent machine gets its trial at once, and all requests less patience."""
+        connection, name = await self.context.connections.get(self.entrance.machine), self.entrance.machine
+        silent = self.context.machines.keys() - self.context.facts.keys()
+        risky = [route for route in routes if silent.intersection(self._way(route, None).machines)][:_MAX_TRIALS]
+        others = [route for route in routes if route not in risky]
+        first = [route.request(self.entrance.address) for route in others]
+        servers, answers, early = await asyncio.gather(
+            _servers(connection, routes[0]), ask_from(connection, first), self._ask(connection, risky, TIMEOUT)
+        )
+        outcomes = dict(zip((self._way(route, servers) for route in others), answers, strict=True))
+        trials = [Trial(self._way(route, servers), early, {}, silent) for route in risky]
+        trials += await self._try(connection, outcomes, TIMEOUT if silent else _PATIENCE)
+        visits = {way.route: _at_first_sight(way, answer) for way, answer in outcomes.items()}
+        return visits | {trial.way.route: _Visit(name, trial.is_served, trial.fault()) for trial in trials}
+
+    async def _try(self, connection: Connection, outcomes: dict[Way, Answer], patience: float) -> list[Trial]:
+        doubtful = [way for way, answer in outcomes.items() if not way.is_sound(answer)]
+        ways = sorted(doubtful, key=lambda way: outcomes[way].served)[:_MAX_TRIALS]
+        suspects = (way for way in ways if not (outcomes[way].served and outcomes[way].no_route))
+        machines = (machine for way in suspects for machine in way.machines)
+        routes = [way.route for way in ways]
+        answers, firewalls = await watching_firewalls(
+            self.context, machines, lambda: self._ask(connection, routes, patience)
+        )
+        return [Trial(way, answers, firewalls, (), patience) for way in ways]
+
+    async def _ask(self, connection: Connection, routes: Sequence[Route], patience: float) -> Answers:
+        """The answers along the routes; a pod that several of them share gets one knock."""
+        requests: list[Request] = []
+        for route in routes:
+            known = set(requests)
+            requests += [each for each in self._way(route, None).requests(patience) if each not in known]
+        answers: dict[Request, list[Answer]] = {}
+        for request, answer in zip(requests, await ask_from(connection, requests), strict=True):
+            answers.setdefault(request, []).append(answer)
+        return answers
+
+    def _way(self, route: Route, servers: Servers | None) -> Way:
+        if route.container:
+            return Way(route, self.entrance, (Backend(*route.container, self.entrance.machine),))
+        controllers = self.objects.controllers(route) if route.ingress else ()
+        return Way(route, self.entrance, self.objects.backends(route), controllers, servers)
+
+
+def _at_first_sight(way: Way, answer: Answer) -> _Visit:
+    name = way.entrance.machine
+    if way.route.accepts(answer) and (way.route.is_http or way.route.container or any(way.targets.values())):
+        return _Visit(name, True)
+    return _Visit(name, False, f"a request through {name} fails ({'no pod' if answer.served else answer.text})")
+
+
+async def _servers(connection: Connection, route: Route) -> Servers | None:
+    """What a gateway's HAProxy sends each port to; None if it does not answer, and on a Docker host."""
+    if route.container:
+        return None
+    try:
+        proxies = haproxy_statistics.parse(
+            (await connection.run(haproxy_statistics.COMMAND, check=False)).stdout
+        ).proxies
+    except ValueError:
+        return None
+    return {
+        int(proxy.bind[1:]): {
+            (address, int(port)): server.status.startswith("UP")
+            for server in proxy.servers
+            for address, _, port in [server.address.rpartition(":")]
+            if port.isdecimal() and server.status != "MAINT"
+        }
+        for proxy in proxies
+        if proxy.bind
+    }

@@ -1,0 +1,149 @@
+"""Gathers the evidence that visitors are served, and adds it to the status of the components as conditions."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
+
+from core.api.status import OUT_OF_REACH, SERVED, ComponentStatus, ConditionStatus
+from core.environment.context import EnvironmentContext
+from core.environment.visits.checking import Finding, check_routes
+from core.environment.visits.outside import View, look_from_here, rule_against_everybody
+from core.environment.visits.pod_network import pod_network_conditions
+from core.environment.visits.route import Route
+from core.environment.visits.routes import find_routes
+from core.support.cleaning import clean_line
+from core.support.redact import redact
+from core.support.spelling import counted
+
+_SHOWN = 3
+_MAX_LOOKS = 4
+
+
+@dataclass(frozen=True, slots=True)
+class Evidence:
+    """The findings of all routes, their `views` from this computer, and each cluster's condition of its `network`."""
+
+    findings: Sequence[Finding] = ()
+    views: Sequence[View] = ()
+    network: Mapping[str, tuple[ConditionStatus, ...]] = field(default_factory=dict)
+
+
+async def gather_evidence(context: EnvironmentContext) -> Evidence:
+    """Send all requests side by side, after `context.observe`."""
+    networks = asyncio.gather(*(pod_network_conditions(context, cluster) for cluster in context.clusters.values()))
+    (findings, views), conditions = await asyncio.gather(_visit(context), networks)
+    return Evidence(findings, views, dict(zip(context.clusters, conditions, strict=True)))
+
+
+async def _visit(context: EnvironmentContext) -> tuple[list[Finding], list[View]]:
+    routes = await find_routes(context)
+    findings, views = await asyncio.gather(check_routes(context, routes), look_from_here(context, routes))
+    by_route = {view.route: view for view in views}
+    closed = [each for each in findings if each.health == "well" and _is_closed(by_route.get(each.route))]
+    blocked = await asyncio.gather(*(_blocked(context, each, by_route[each.route]) for each in closed[:_MAX_LOOKS]))
+    corrected = {finding.route: finding for finding in blocked}
+    return [corrected.get(each.route) or _seen_from_here(context, each, by_route) for each in findings], views
+
+
+def _is_closed(view: View | None) -> bool:
+    return view is not None and not any(map(view.is_open, view.answers))
+
+
+async def _blocked(context: EnvironmentContext, finding: Finding, view: View) -> Finding:
+    """A route that fails from here is down if each entrance's own firewall stops everybody."""
+    rules = await asyncio.gather(*(rule_against_everybody(context, view.route, door) for door in view.answers))
+    return Finding(view.route, "down", rules[0]) if all(rules) else finding
+
+
+def _seen_from_here(context: EnvironmentContext, finding: Finding, views: Mapping[Route, View]) -> Finding:
+    """Where no entrance answers over SSH, the view from here is the only evidence.
+
+    It shows an outage only if other machines answer, so that this computer is not the one that is cut off.
+    """
+    view = views.get(finding.route)
+    if finding.health != "unknown" or view is None or any(door.machine in context.facts for door in view.answers):
+        return finding
+    if through := tuple(door.machine for door in view.answers if view.is_open(door)):
+        return Finding(view.route, "well", through=through)
+    names = ", ".join(door.machine for door in view.answers)
+    cause = f"no answer from {names}, neither over SSH nor on port {view.route.port}"
+    return Finding(view.route, "down", cause) if context.facts else finding
+
+
+def with_evidence(
+    components: Sequence[ComponentStatus], evidence: Evidence, environment: str
+) -> tuple[ComponentStatus, ...]:
+    """The components of an environment, with the conditions that the evidence gives."""
+    deploy = f"run `gondolier deploy {environment}`"
+    return tuple(_with_conditions(component, evidence, deploy) for component in components)
+
+
+def _with_conditions(component: ComponentStatus, evidence: Evidence, deploy: str) -> ComponentStatus:
+    network = evidence.network
+    lost = {application.name for application in component.applications if not application.reachable}
+    # The component's own conditions tell more about an application without a ready replica.
+    findings = [each for each in evidence.findings if each.route.component == component.name]
+    findings = [each for each in findings if each.route.application not in lost]
+    down = {finding.route.application for finding in findings if finding.health == "down"}
+    working = {finding.route for finding in findings if finding.health != "down"}
+    views = [view for view in evidence.views if view.route in working]
+    conditions = (
+        *network.get(component.name, ()),
+        *_served(findings, views, network.get(component.cluster, ()), deploy),
+        *_out_of_reach(views),
+    )
+    return replace(
+        component,
+        conditions=(*component.conditions, *(replace(each, message=_safe(each.message)) for each in conditions)),
+        applications=tuple(
+            replace(each, reachable=False) if each.name in down else each for each in component.applications
+        ),
+    )
+
+
+def _served(
+    findings: Sequence[Finding], views: Sequence[View], network: Sequence[ConditionStatus], deploy: str
+) -> tuple[ConditionStatus, ...]:
+    for health, reason in (("down", "Unreachable"), ("degraded", "PartlyServed")):
+        if failing := [finding for finding in findings if finding.health == health]:
+            message = _causes(failing, deploy)
+            behind = (each.message for each in network if each.status == "False" and not failing[0].gap)
+            further = [text for text in behind if text.rpartition("; ")[2] not in message]
+            return (ConditionStatus(SERVED, "False", reason, "; ".join([message, *further])),)
+    if unsent := [finding.cause for finding in findings if finding.health == "unknown" and finding.cause]:
+        return (ConditionStatus(SERVED, "Unknown", "CannotLook", unsent[0]),)
+    served = [finding for finding in findings if finding.health == "well"]
+    return (ConditionStatus(SERVED, "True", "Answers", _answers(served, views)),) if served else ()
+
+
+def _causes(failing: Sequence[Finding], deploy: str) -> str:
+    """Each cause once, after the places that it affects."""
+    by_cause: dict[str, list[Finding]] = {}
+    for finding in failing:
+        by_cause.setdefault(f"{finding.cause}; {deploy}" if finding.gap else finding.cause, []).append(finding)
+    return "; ".join(f"{_places(findings)}: {cause}" for cause, findings in list(by_cause.items())[:_SHOWN])
+
+
+def _answers(served: Sequence[Finding], views: Sequence[View]) -> str:
+    through = dict.fromkeys(name for finding in served for name in finding.through)
+    from_here = ", and from here" if views and not any(view.problem for view in views) else ""
+    verb = "answers" if len({finding.route.place for finding in served}) == 1 else "answer"
+    return f"{_places(served)} {verb} at {', '.join(through)}{from_here}"
+
+
+def _places(findings: Sequence[Finding]) -> str:
+    places = list(dict.fromkeys(finding.route.place for finding in findings))
+    return ", ".join(places) if len(places) <= _SHOWN else counted(len(places), "port")
+
+
+def _out_of_reach(views: Sequence[View]) -> tuple[ConditionStatus, ...]:
+    problems = list(dict.fromkeys(view.problem for view in views if view.problem))
+    return (
+        (ConditionStatus(OUT_OF_REACH, "True", "FromThisComputer", "; ".join(problems[:_SHOWN])),) if problems else ()
+    )
+
+
+def _safe(message: str) -> str:
+    return redact(clean_line(message))

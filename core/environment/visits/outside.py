@@ -1,0 +1,102 @@
+"""The view from this computer: a name leads to the entrances, their port is open, the certificate is trusted."""
+
+from __future__ import annotations
+
+import asyncio
+import socket
+from collections.abc import Sequence
+from dataclasses import dataclass
+from functools import partial
+
+from core.environment.context import EnvironmentContext
+from core.environment.visits.firewall import blame, watching_firewalls
+from core.environment.visits.route import Entrance, Route
+from core.environment.visits.routes import entrances
+from core.support.visitor import CAN_KNOCK, UNTRUSTED, Answer, Request, ask_all, in_thread
+
+_SECONDS = 1.5
+
+
+@dataclass(frozen=True, slots=True)
+class View:
+    """A route from here: the `answers` at its entrances, and the `problem` of a visitor here, if any."""
+
+    route: Route
+    answers: dict[Entrance, Answer]
+    problem: str = ""
+
+    def is_open(self, entrance: Entrance) -> bool:
+        """Whether the route is served there, if only with a certificate that is not trusted."""
+        answer = self.answers[entrance]
+        return self.route.accepts(answer) or answer.error.startswith(UNTRUSTED)
+
+
+async def look_from_here(context: EnvironmentContext, routes: Sequence[Route]) -> list[View]:
+    """The views of the public routes, and of those whose entrances cannot be asked themselves.
+
+    A name is only resolved. Requests go to the environment's own addresses, never to where a wrong record leads.
+    """
+    doors = {route: entrances(context, route) for route in routes if route.port and (route.is_http or CAN_KNOCK)}
+    doors = {route: each for route, each in doors.items() if each and (route.public or _all_silent(context, each))}
+    requests = list(dict.fromkeys(_request(route, door) for route, each in doors.items() for door in each))
+    names = list(
+        {name for route, each in doors.items() if route.host for door in each for name in (route.host, door.public)}
+    )
+    answers, resolved = await asyncio.gather(ask_all(requests), asyncio.gather(*map(_resolve, names)))
+    by_request, addresses = dict(zip(requests, answers, strict=True)), dict(zip(names, resolved, strict=True))
+    views = (View(route, {door: by_request[_request(route, door)] for door in each}) for route, each in doors.items())
+    return [View(view.route, view.answers, _wrong_name(view, addresses) or _failure(view)) for view in views]
+
+
+def _all_silent(context: EnvironmentContext, doors: Sequence[Entrance]) -> bool:
+    return not any(door.machine in context.facts for door in doors)
+
+
+def _request(route: Route, entrance: Entrance) -> Request:
+    return route.request(entrance.public, _SECONDS)._replace(verify=route.tls and bool(route.host))
+
+
+async def _resolve(name: str) -> frozenset[str] | None:
+    """The addresses of a name, None if the resolver does not answer in time."""
+    try:
+        async with asyncio.timeout(_SECONDS):
+            records = await in_thread(partial(socket.getaddrinfo, name, None, socket.AF_INET, socket.SOCK_STREAM))
+    except TimeoutError:
+        return None
+    except (OSError, UnicodeError):
+        return frozenset()
+    return frozenset(str(record[4][0]) for record in records)
+
+
+def _wrong_name(view: View, addresses: dict[str, frozenset[str] | None]) -> str:
+    host, publics = view.route.host, sorted({entrance.public for entrance in view.answers})
+    if not host:
+        return ""
+    if (found := addresses[host]) is None:
+        return f"the resolver gives no answer for {host}"
+    strays = found.difference(*(addresses[public] or () for public in publics))
+    if found and not strays:
+        return ""
+    fact = f"leads to {', '.join(sorted(strays))}" if found else "does not resolve"
+    return f"{host} {fact}; its DNS record should lead to {', '.join(publics)}"
+
+
+def _failure(view: View) -> str:
+    for entrance, answer in view.answers.items():
+        if not view.route.accepts(answer):
+            is_closed = answer.error and not answer.error.startswith(UNTRUSTED)
+            advice = "; check the firewalls in front of the machine and of this computer" if is_closed else ""
+            return f"{view.route.place} at {entrance.public}: {answer.text}{advice}"
+    return ""
+
+
+async def rule_against_everybody(context: EnvironmentContext, route: Route, entrance: Entrance) -> str:
+    """The entrance's own rule that stops a route for all visitors, or "".
+
+    Its own requests come from its loopback and are not forwarded, so they may pass such a rule.
+    """
+    knock = Request(entrance.public, route.port or 0, timeout=0.3)
+    _, firewalls = await watching_firewalls(context, [entrance.machine], lambda: ask_all([knock] * CAN_KNOCK))
+    ports = (knock.port, route.container[1]) if route.container else (knock.port,)
+    relevant = [firewall for firewall in firewalls.values() if firewall.forwards or route.container]
+    return blame(relevant, ports, lambda rule: rule.stops_everybody(forwarded=route.container is not None))
