@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 _NOTICEABLE_SECONDS = 1.0
 _MOST_UNHARMED = 3
@@ -49,6 +49,22 @@ def summarized(costs: Sequence[Cost]) -> list[Cost]:
         name = f"{len(others)} other ports" if harmed else f"{len(others)} ports"
         others = [Cost(name, "", sum(cost.requests for cost in others), 0)]
     return [*harmed, *others]
+
+
+def combined(costs: Sequence[Cost]) -> tuple[Cost, ...]:
+    """The costs of several parts of one command, given in their order, as one for each port."""
+    total: dict[str, Cost] = {}
+    for cost in costs:
+        before = total.get(cost.name, Cost(cost.name, cost.component, 0, 0))
+        total[cost.name] = replace(
+            cost,
+            requests=before.requests + cost.requests,
+            failed=before.failed + cost.failed,
+            away=round(before.away + cost.away, 1),
+            slowest=max(before.slowest, cost.slowest),
+            during=before.during if before.failed > cost.failed else cost.during,
+        )
+    return tuple(total.values())
 
 
 def _count(failed: int, requests: int) -> str:

@@ -129,7 +129,7 @@ class Execution:
         if not changes:
             return "done" if self._attempt else "unchanged"
         losses = await self._allowed_losses()
-        async with self.witness.applying(self.step):
+        async with self.witness.applying(self.step, changes):
             if self.cancelled.is_set():
                 raise CancelledCleanly
             self._announce(losses)

@@ -244,6 +244,7 @@ class Run:
         except Exception as error:
             return Result("failed", trouble=self._describe_failure(journal, number, error))
         self._publish_stage(graph, number)
+        self._witness.look()
         self._runner = Runner(journal, graph, self._policy, self._consent, self._witness)
         if self._paused:
             self._runner.pause()

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from core.engine.cost import Cost
-from core.engine.step import Report, Step
+from core.engine.step import Change, Report, Step
 
 Show = Callable[[Sequence[Cost], Sequence[str]], None]
 """Takes the costs so far, and the names of what the run's end is waiting for."""
@@ -31,7 +31,11 @@ class Witness(Protocol):
         """Entered under the lock, before the first graph is built."""
         ...
 
-    def applying(self, step: Step) -> AbstractAsyncContextManager[object]:
+    def look(self) -> None:
+        """Called whenever a graph has been built, before any of its steps begins."""
+        ...
+
+    def applying(self, step: Step, changes: Sequence[Change]) -> AbstractAsyncContextManager[object]:
         """Entered before a step changes anything, and left when it has."""
         ...
 
@@ -46,7 +50,10 @@ class NoWitness:
     def watching(self, report: Report, show: Show) -> AbstractAsyncContextManager[object]:
         return nullcontext()
 
-    def applying(self, step: Step) -> AbstractAsyncContextManager[object]:
+    def look(self) -> None:
+        pass
+
+    def applying(self, step: Step, changes: Sequence[Change]) -> AbstractAsyncContextManager[object]:
         return nullcontext()
 
     async def conclude(self, impatient: asyncio.Event) -> Verdict:

@@ -166,6 +166,11 @@ def left_text(environment: str, what: str) -> str:
     return f"left to `gondolier deploy {environment}`: {what}"
 
 
+def is_warning(changes: Sequence[Change]) -> bool:
+    """Whether a step with these changes only says what it leaves to a deployment."""
+    return changes[0].subject == _WARNING
+
+
 def _warning(text: str) -> list[Change]:
     return [Change("run", _WARNING, after=text)]
 
@@ -179,7 +184,7 @@ def _warning_once(environment: str, step: Step, probe: Callable[[], Awaitable[Se
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         nonlocal warned
-        warned = changes[0].subject == _WARNING
+        warned = is_warning(changes)
         if warned:
             report(left_text(environment, f"{step.title} ({changes[0].after})"), "warning")
         else:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import shlex
 from collections.abc import Sequence
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, nullcontext
 
 from core.api.home.backups import BackupFile, BackupLabel
 from core.api.home.prompts import Passphrase
@@ -20,7 +20,8 @@ from core.environment.backups.snapshots import take_snapshots
 from core.environment.backups.verification import verify_backup
 from core.environment.backups.volume_index import saved_volumes
 from core.environment.backups.volumes.saving import find_volumes
-from core.environment.backups.writing import write_backup
+from core.environment.backups.writing import SAVING_VOLUMES, write_backup
+from core.environment.costs.witness import Interlude
 from core.environment.machine_ownership import claim_machines
 from core.operations.journaling import OpenEntry
 from core.store.buckets.path import Location, require_new_file
@@ -65,8 +66,12 @@ class Transfer:
                 await context.observe()
                 volumes = await find_volumes(context, component, report) if with_volumes else []
                 snapshots = [] if component in context.hosts else await take_snapshots(context, component, report)
-                await write_backup(context, file, secret, snapshots, volumes=volumes, report=report)
+                interlude = Interlude(context, report)
+                async with interlude.during(SAVING_VOLUMES) if volumes else nullcontext():
+                    await write_backup(context, file, secret, snapshots, volumes=volumes, report=report)
             entry.text = describe_file(environment, file)
+            if interlude.verdict.trouble:
+                raise Trouble(f"{entry.text}, but {interlude.verdict.trouble}")
         return entry.text
 
     async def import_(self, file: Location, passphrase: Passphrase, report: Report) -> str:

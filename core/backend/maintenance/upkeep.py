@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterable
+from contextlib import nullcontext
 
 from core.api.home.foreground import Outcome
 from core.api.home.maintenance import Destination, Retention
@@ -11,9 +12,11 @@ from core.api.home.printer import Printer
 from core.backend.records import Records
 from core.backend.runs.foreground import ForegroundRuns
 from core.cluster.etcd.snapshots import cluster_of
+from core.engine.cost import combined
 from core.engine.lock import hold_lock
 from core.environment.backups.freshness import record_schedule
-from core.environment.backups.writing import scheduled_file, write_scheduled_backup
+from core.environment.backups.writing import SAVING_VOLUMES, scheduled_file, write_scheduled_backup
+from core.environment.costs.witness import Interlude
 from core.environment.maintenance import MaintenanceSession, health_result, renewal_due
 from core.environment.rotation import refuse_rotation, renewal, rotation
 from core.environment.status.summary import live_status
@@ -71,9 +74,10 @@ class Maintenance:
             session.report(warning, "warning")
         session.record(health_result(status))
         entry.errors[:] = session.failed
+        simulated, costs = context.cloud.simulated, combined(session.costs)
         if session.failed:
-            return Outcome("failed", "\n".join(["needs attention:", *session.failed]), context.cloud.simulated)
-        return Outcome("succeeded", f"{context.name} is well", context.cloud.simulated)
+            return Outcome("failed", "\n".join(["needs attention:", *session.failed]), simulated, costs)
+        return Outcome("succeeded", f"{context.name} is well", simulated, costs)
 
     async def _back_up(self, session: MaintenanceSession, destination: Destination) -> str:
         """Write the backup under its own journal entry, because it counts even if another part fails."""
@@ -81,9 +85,14 @@ class Maintenance:
         file = await scheduled_file(destination.directory, name)
         command = shlex.join(["gondolier", "backup", name, str(file.absolute()), *["--volumes"] * destination.volumes])
         with self._records.journal.entry("backup", environment=name, subject=name, command=command) as entry:
-            entry.text = await write_scheduled_backup(
-                session.context, file, session.snapshots, destination, session.retention, report=session.report
-            )
+            interlude = Interlude(session.context, session.report)
+            async with interlude.during(SAVING_VOLUMES) if destination.volumes else nullcontext():
+                entry.text = await write_scheduled_backup(
+                    session.context, file, session.snapshots, destination, session.retention, report=session.report
+                )
+            session.costs += interlude.verdict.costs
+            if interlude.verdict.trouble:
+                session.fail("", interlude.verdict.trouble)
             unsaved = session.context.clusters.keys() - set(map(cluster_of, session.snapshots))
             entry.errors.extend(f"the backup has no snapshot of {cluster}" for cluster in sorted(unsaved))
         return entry.text
@@ -98,6 +107,7 @@ class Maintenance:
         except (Trouble, OSError) as trouble:
             session.fail("", f"certificates were not renewed: {trouble}")
             return None
+        session.costs += outcome.costs
         if not outcome.good:
             session.failed.append(outcome.message)
         return outcome

@@ -28,7 +28,9 @@ from core.engine.consent import CONSENT_NOT_REQUIRED, Consent, NotAccepted
 from core.engine.events import Event, StepReported
 from core.engine.lock import live_holder, require_no_active_run
 from core.engine.run import Run
+from core.engine.witness import NO_WITNESS, Witness
 from core.environment.context import EnvironmentContext
+from core.environment.costs.witness import Visitors
 from core.environment.machine_ownership import refuse_destruction, refuse_foreign_machines
 from core.environment.plan.preflight import refuse_early
 from core.environment.plan.staged_upgrade import choose_nodes
@@ -202,13 +204,23 @@ class ForegroundRuns:
     ) -> Outcome:
         """Execute a run, print its report, and write its result to the entry of the journal.
 
-        On a terminal and in a protected environment, it loses nothing but what `consent` names.
+        On a terminal and in a protected environment, it loses nothing but what `consent` names. It ends when the
+        published ports answer.
         """
         consent = with_requirement(self._records, context.name, consent)
-        return await self._follow(run, printer, entry, consent, simulated=context.cloud.simulated)
+        return await self._follow(
+            run, printer, entry, consent, simulated=context.cloud.simulated, witness=Visitors(context)
+        )
 
     async def _follow(
-        self, run: Run, printer: Printer, entry: OpenEntry, consent: Consent, *, simulated: bool
+        self,
+        run: Run,
+        printer: Printer,
+        entry: OpenEntry,
+        consent: Consent,
+        *,
+        simulated: bool,
+        witness: Witness = NO_WITNESS,
     ) -> Outcome:
         is_printing, stages = True, printer if isinstance(printer, StagePrinter) else None
 
@@ -227,7 +239,7 @@ class ForegroundRuns:
         run.bus.listen(print_event)
         self._run = run
         try:
-            outcome = outcome_of(await run.execute(consent), simulated=simulated)
+            outcome = outcome_of(await run.execute(consent, witness), simulated=simulated)
         finally:
             self._run = None
         entry.text = outcome.message

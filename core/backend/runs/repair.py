@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 
 from core.api.home.foreground import Outcome
@@ -16,9 +16,12 @@ from core.backend.runs.foreground import ForegroundRuns
 from core.cluster.nodes.spreading import note_failover, spread
 from core.cluster.updates.node_update import is_ready
 from core.engine.consent import Consent
+from core.engine.cost import combined
 from core.engine.lock import hold_lock
 from core.engine.step import Level
+from core.engine.witness import Verdict
 from core.environment.context import EnvironmentContext
+from core.environment.costs.witness import Interlude
 from core.environment.kinds import KINDS
 from core.environment.kinds.probing import PROBE_TIMEOUT
 from core.environment.machine_ownership import refuse_foreign_machines
@@ -62,16 +65,21 @@ class MachineRepair:
     async def _repair(self, context: EnvironmentContext) -> Outcome:
         if (status := await self._status_if_away(context)) is None:
             return Outcome("succeeded", f"{self.machine} is back by itself", context.cloud.simulated)
+        restart = Interlude(context, self._report)
         try:
-            if await self._restart(context):
-                await self._wait_until_ready(context)
-                status = await self._status_if_away(context)
-            if status is None:
-                await self._spread(context)
-                return Outcome("succeeded", f"{self.machine} is back after a restart", context.cloud.simulated)
-            return await self._replace(context, status)
+            async with restart.during(f"{self.machine} restarted"):
+                if await self._restart(context):
+                    await self._wait_until_ready(context)
+                    status = await self._status_if_away(context)
+                if status is None:
+                    await self._spread(context)
+                else:
+                    restart.impatient.set()
+            back = Outcome("succeeded", f"{self.machine} is back after a restart", context.cloud.simulated)
+            outcome = back if status is None else await self._replace(context, status)
         except Trouble as trouble:
-            return self._left_to_a_person(context, str(trouble))
+            outcome = self._left_to_a_person(context, str(trouble))
+        return _with_verdict(outcome, restart.verdict)
 
     def _declared(self, context: EnvironmentContext) -> tuple[KubernetesCluster, Repair]:
         cluster = next((each for each in context.environment.clusters() if each.name == self.cluster), None)
@@ -128,12 +136,14 @@ class MachineRepair:
             self.environment, place, REPLACE, self.printer, Consent(needed=True), prepare=limit
         )
         if outcome.state == "failed":
-            return self._left_to_a_person(context, outcome.message)
+            return replace(self._left_to_a_person(context, outcome.message), costs=outcome.costs)
         if not outcome.good:
             return outcome
         await context.observe(PROBE_TIMEOUT)
-        await self._spread(context)
-        return Outcome("succeeded", f"{self.machine} was replaced", outcome.simulated)
+        spreading = Interlude(context, self._report)
+        async with spreading.during(f"the replicas of {self.cluster} were spread"):
+            await self._spread(context)
+        return _with_verdict(replace(outcome, message=f"{self.machine} was replaced"), spreading.verdict)
 
     def _left_to_a_person(self, context: EnvironmentContext, reason: str) -> Outcome:
         command = policy.command_for(self.environment, self.cluster, self.machine)
@@ -143,3 +153,13 @@ class MachineRepair:
 
     def _report(self, text: str, level: Level = "info") -> None:
         self.printer.line(self.cluster, self.machine, level, text)
+
+
+def _with_verdict(outcome: Outcome, verdict: Verdict) -> Outcome:
+    """Add what a part of the repair has cost; a repair after which visitors are not served has failed."""
+    outcome = replace(outcome, costs=combined([*verdict.costs, *outcome.costs]))
+    return (
+        replace(outcome, state="failed", message=f"{outcome.message}, but {verdict.trouble}")
+        if verdict.trouble
+        else outcome
+    )

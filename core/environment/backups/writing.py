@@ -21,6 +21,9 @@ from core.store.buckets.path import BucketPath, Location
 from core.store.export_file import Label
 from core.support.errors import Trouble
 
+SAVING_VOLUMES = "the volumes were saved"
+"""What a backup does while applications are frozen, in words that follow "while"."""
+
 
 async def write_backup(
     context: EnvironmentContext,

@@ -7,7 +7,6 @@ from core.cluster.plan.host_certificates import host_certificates_step
 from core.engine.step import Step
 from core.environment.cloud_network import ports_steps, published_ports
 from core.environment.context import EnvironmentContext
-from core.environment.steps.ingress_routes import awaiting_routes
 from core.environment.steps.published import published_steps
 from core.model.checks.addons import ingress_ports
 from core.model.checks.ingress_hosts import acme_hosts
@@ -20,7 +19,7 @@ def steps_of_pods(context: EnvironmentContext, workloads: WorkloadContext) -> li
     if (cluster := context.clusters.get(workloads.name)) is None:
         return pod_steps(workloads)
     return [
-        *awaiting_routes(cluster, workloads.pods, pod_steps(workloads)),
+        *pod_steps(workloads),
         *published_steps(context, cluster),
         *_open_ports(context, cluster),
         *_certificates(context, cluster),

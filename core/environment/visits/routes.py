@@ -56,7 +56,9 @@ def has_api(context: EnvironmentContext, site: str) -> bool:
     """Whether a site is a cluster whose API is worth asking."""
     if (cluster := context.clusters.get(site)) is None:
         return context.existing is not None
-    return any(node.name in context.facts for node in cluster.blueprint.layout.api_servers)
+    return any(
+        node.name in cluster.boot_ids or node.name in context.facts for node in cluster.blueprint.layout.api_servers
+    )
 
 
 async def _object_routes(context: EnvironmentContext, holder: KubernetesManifest | HelmRelease) -> list[Route]:

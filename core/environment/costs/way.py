@@ -1,0 +1,54 @@
+"""One way to a published port, and what came back on it."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from core.environment.visits.route import Route
+from core.support.visitor import Request
+
+
+class Port(NamedTuple):
+    """The identity of a published port across documents: its application, and its host name or number."""
+
+    application: str
+    place: str
+
+
+@dataclass(frozen=True, slots=True)
+class Way:
+    """A port at one gateway or Docker host, with the request that this `machine` sends to itself.
+
+    `outside` is the request from this computer, None if its address may be another machine's here. A `shared`
+    address passes to another gateway when this one is away.
+    """
+
+    port: Port
+    machine: str
+    inside: Request
+    outside: Request | None
+    route: Route = field(compare=False)
+    shared: bool = field(default=False, compare=False)
+
+
+@dataclass(frozen=True, slots=True)
+class Reply:
+    """The answer to one request, or the error in its place."""
+
+    served: bool
+    text: str = ""
+    seconds: float = 0.0
+
+
+def port_of(route: Route) -> Port:
+    return Port(route.name, route.host or f"port {route.port}")
+
+
+def port_names(ports: Iterable[Port]) -> dict[Port, str]:
+    """What ports are called: by their application alone, if it has no other."""
+    distinct = dict.fromkeys(ports)
+    counts = Counter(port.application for port in distinct)
+    return {port: port.application + (f" ({port.place})" if counts[port.application] > 1 else "") for port in distinct}
