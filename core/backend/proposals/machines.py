@@ -111,6 +111,8 @@ def _report(interview: Interview, name: str, machines: Mapping[str, Machine]) ->
         interview.tell(name, text)
     if not machine.survey.listeners:
         interview.tell(name, "its ports and routes were not checked: that needs the package iproute2", "warning")
+    for text in machine.survey.firewall_warnings(is_node=not request.docker):
+        interview.tell(name, text, "warning")
     for refusal in _obstacles(machine, is_node=not request.docker):
         interview.reject(name, refusal)
     try:

@@ -64,7 +64,8 @@ def differs(desired: DesiredObject, live: Object | None) -> bool:
     if live is None:
         return True
     selector = (desired.body.get("spec") or {}).get("selector") if desired.name.built_in == "Service" else None
-    if selector and selector != live.get("spec", {}).get("selector"):
+    # Controllers such as Argo Rollouts add labels of their own to a selector.
+    if isinstance(selector, dict) and not selector.items() <= (live.get("spec", {}).get("selector") or {}).items():
         return True
     live_digest = live["metadata"].get("annotations", {}).get(DIGEST)
     return bool(live_digest != desired.body["metadata"]["annotations"][DIGEST])

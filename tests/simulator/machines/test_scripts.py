@@ -17,6 +17,7 @@ from core.cluster.nodes import prefetch
 from core.cluster.plan import steps
 from core.environment.access.cleanup import _SCRIPT as RETIRE
 from core.environment.docker_hosts import engine as docker_host
+from core.environment.visits import asking, firewall, pod_network
 from core.machines import kernel
 from core.machines.scripts import script
 from core.machines.ssh.connection import _STREAM, Connection
@@ -66,6 +67,9 @@ COMMANDS = {
     "own API server": (steps._OWN_READYZ.removeprefix("/usr/local/bin/"), ""),
     "last words": ("journalctl -u etcd.service -n 10 --no-pager -o cat", ""),
     "renew a lease": ("touch -c /run/gondolier-hold", ""),
+    "requests": (asking._command(), "[]"),
+    "packets": (pod_network._SCRIPT.read_text(), "1 question\n"),
+    "firewall": (firewall._COMMAND, ""),
     "list containers": (list_command("0f2c"), ""),
     "stop containers": (stop_command(["0f2c"]), ""),
 }
@@ -114,6 +118,8 @@ def test_the_list_of_commands_is_complete() -> None:
         "environment/backups/volumes/freezing.py": 3,
         "environment/backups/volumes/restore_steps.py": 1,
         "environment/steps/docker_images.py": 2,
+        "environment/visits/asking.py": 1,
+        "environment/visits/checking.py": 1,
         "workloads/docker/engine_socket.py": 1,
         "workloads/docker/removal.py": 1,
         "machines/directory_trees.py": 1,

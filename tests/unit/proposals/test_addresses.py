@@ -23,6 +23,23 @@ tcp LISTEN 0      511             [::]:80    [::]:* users:(("nginx",pid=9,fd=7),
 """
 
 
+@pytest.mark.parametrize(
+    ("rules", "expected"),
+    [
+        ("-P INPUT ACCEPT\n-P FORWARD DROP\n-A INPUT -s 192.0.2.1/32 -j DROP", []),
+        ("-P INPUT DROP\n-P FORWARD DROP\n-A INPUT -j ufw-before-input", ["ufw is active"]),
+        (
+            "-A INPUT -j REJECT\n-A FORWARD -j REJECT --reject-with icmp-host-prohibited",
+            ["its firewall closes INPUT", "a rule of FORWARD stops all packets, also those between pods"],
+        ),
+    ],
+    ids=["docker", "ufw", "oracle"],
+)
+def test_a_firewall_that_would_stop_visitors_or_pods_is_reported(rules: str, expected: list[str]) -> None:
+    warnings = parse_survey(f"{rules}\n{OUTPUT}").firewall_warnings(is_node=True)
+    assert [text.partition(":")[0] for text in warnings] == expected
+
+
 def test_ranges_avoid_what_a_machine_routes() -> None:
     survey = parse_survey(OUTPUT)
     assert survey.interfaces == {"192.168.1.7": "eth0", "10.32.0.2": "ens10"}
