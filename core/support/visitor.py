@@ -7,6 +7,7 @@ requests from standard input and prints their answers, both as JSON.
 
 from __future__ import annotations
 
+import base64
 import errno
 import json
 import os
@@ -18,7 +19,7 @@ import threading
 import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from typing import TYPE_CHECKING, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, NamedTuple, TypeVar, cast
 
 if TYPE_CHECKING:
     import ssl
@@ -46,6 +47,7 @@ class Request(NamedTuple):
     """An HTTP GET of `path`; without a path, a knock: a connection that is reset before the application sees it.
 
     `host` is the name for HTTP and TLS, by default the address. With `verify`, the certificate must be trusted.
+    With `tls` and no path, the request is a handshake that only fetches the certificate.
     """
 
     address: str
@@ -61,13 +63,14 @@ class Answer(NamedTuple):
     """The HTTP `status`, 0 for a knock, or else the `error`.
 
     With `no_route`, the page is the 404 of Go's HTTP server. Traefik sends it for a name that it does not know, but
-    so do applications in Go.
+    so do applications in Go. A handshake gets the `certificate`, as DER in Base64.
     """
 
     error: str = ""
     status: int = 0
     seconds: float = 0.0
     no_route: bool = False
+    certificate: str = ""
 
     @property
     def served(self) -> bool:
@@ -128,7 +131,10 @@ def _ask_at_once(requests: Sequence[Request]) -> list[Answer]:
 def _answer(request: Request, trust: ssl.SSLContext | None) -> Answer:
     started = time.monotonic()
     try:
-        answer = _knock(request) if request.path is None else _get(request, trust)
+        if request.path is not None:
+            answer = _get(request, trust)
+        else:
+            answer = _handshake(request) if request.tls else _knock(request)
     except (OSError, UnicodeError) as error:
         answer = Answer(_describe(error))
     return answer._replace(seconds=time.monotonic() - started)
@@ -148,6 +154,12 @@ def _knock(request: Request) -> Answer:
         connection.settimeout(request.timeout)
         connection.connect(place)
     return Answer()
+
+
+def _handshake(request: Request) -> Answer:
+    with _connect(request, None) as connection:
+        certificate = cast("ssl.SSLSocket", connection).getpeercert(binary_form=True)
+    return Answer(certificate=base64.b64encode(certificate or b"").decode())
 
 
 def _get(request: Request, trust: ssl.SSLContext | None) -> Answer:

@@ -6,6 +6,8 @@ import asyncio
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
+from datetime import UTC, datetime
+from functools import partial
 from itertools import groupby
 
 from core.api.status import Health
@@ -13,6 +15,7 @@ from core.cluster.daemons import haproxy_statistics
 from core.environment.context import EnvironmentContext
 from core.environment.visits.asking import ask_from
 from core.environment.visits.backends import Backend, Objects, read_objects
+from core.environment.visits.certificates import expiry, handshake
 from core.environment.visits.firewall import watching_firewalls
 from core.environment.visits.hops import Answers, Servers, Trial, Way
 from core.environment.visits.route import Entrance, Route
@@ -96,8 +99,11 @@ async def _objects(context: EnvironmentContext, routes: Sequence[Route]) -> Obje
 async def _visit(
     context: EnvironmentContext, entrance: Entrance, routes: Sequence[Route], objects: Objects
 ) -> dict[Route, _Visit]:
+    if not routes:
+        return {}
     try:
-        return await _Visitor(context, entrance, objects).visit(routes) if routes else {}
+        visitor = _Visitor(context, entrance, objects, await context.connections.get(entrance.machine))
+        return await visitor.visit(routes)
     except (Trouble, OSError) as trouble:
         return dict.fromkeys(routes, _Visit(entrance.machine, None, f"no request can be sent: {trouble}"))
 
@@ -109,46 +115,60 @@ class _Visitor:
     context: EnvironmentContext
     entrance: Entrance
     objects: Objects
+    connection: Connection
 
     async def visit(self, routes: Sequence[Route]) -> dict[Route, _Visit]:
-        """A route with a pod on a silent machine gets its trial at once, and all requests less patience."""
-        connection, name = await self.context.connections.get(self.entrance.machine), self.entrance.machine
-        silent = self.context.machines.keys() - self.context.facts.keys()
-        risky = [route for route in routes if silent.intersection(self._way(route, None).machines)][:_MAX_TRIALS]
-        others = [route for route in routes if route not in risky]
-        first = [route.request(self.entrance.address) for route in others]
-        servers, answers, early = await asyncio.gather(
-            _servers(connection, routes[0]), ask_from(connection, first), self._ask(connection, risky, TIMEOUT)
+        """A route with a pod on a silent machine gets its trial at once, so that nobody waits for that twice."""
+        risky = [route for route in routes if self._silent.intersection(self._way(route).machines)][:_MAX_TRIALS]
+        servers, (answers, expired), early = await asyncio.gather(
+            _servers(self.connection, routes[0]),
+            self._ask_once([route for route in routes if route not in risky]),
+            self._ask_along(risky, TIMEOUT),
         )
-        outcomes = dict(zip((self._way(route, servers) for route in others), answers, strict=True))
-        trials = [Trial(self._way(route, servers), early, {}, silent) for route in risky]
-        trials += await self._try(connection, outcomes, TIMEOUT if silent else _PATIENCE)
+        outcomes = {self._way(route, servers): answer for route, answer in answers.items()}
+        trials = [Trial(self._way(route, servers), early, {}, self._silent) for route in risky]
+        trials += await self._try(outcomes, TIMEOUT if self._silent else _PATIENCE)
         visits = {way.route: _at_first_sight(way, answer) for way, answer in outcomes.items()}
-        return visits | {trial.way.route: _Visit(name, trial.is_served, trial.fault()) for trial in trials}
+        visits |= {trial.way.route: _Visit(self.entrance.machine, trial.is_served, trial.fault()) for trial in trials}
+        return visits | {
+            route: _Visit(self.entrance.machine, not route.tls, fault)
+            for route, fault in expired.items()
+            if fault and visits[route].served
+        }
 
-    async def _try(self, connection: Connection, outcomes: dict[Way, Answer], patience: float) -> list[Trial]:
+    @property
+    def _silent(self) -> set[str]:
+        return self.context.machines.keys() - self.context.facts.keys()
+
+    async def _ask_once(self, routes: Sequence[Route]) -> tuple[dict[Route, Answer], dict[Route, str]]:
+        """The answer at the entrance for each route, and for each host name whether its certificate has expired."""
+        hosted = {route: handshake(route, self.entrance) for route in routes if route.host}
+        visits = {route: route.request(self.entrance.address) for route in routes}
+        requests = list(dict.fromkeys([*visits.values(), *hosted.values()]))
+        answers, now = dict(zip(requests, await ask_from(self.connection, requests), strict=True)), datetime.now(UTC)
+        expired = {route: expiry(route, answers[request], now) for route, request in hosted.items()}
+        return {route: answers[request] for route, request in visits.items()}, expired
+
+    async def _try(self, outcomes: dict[Way, Answer], patience: float) -> list[Trial]:
         doubtful = [way for way, answer in outcomes.items() if not way.is_sound(answer)]
         ways = sorted(doubtful, key=lambda way: outcomes[way].served)[:_MAX_TRIALS]
-        suspects = (way for way in ways if not (outcomes[way].served and outcomes[way].no_route))
-        machines = (machine for way in suspects for machine in way.machines)
-        routes = [way.route for way in ways]
-        answers, firewalls = await watching_firewalls(
-            self.context, machines, lambda: self._ask(connection, routes, patience)
-        )
+        machines = (machine for way in ways if not outcomes[way].no_route for machine in way.machines)
+        send = partial(self._ask_along, [way.route for way in ways], patience)
+        answers, firewalls = await watching_firewalls(self.context, machines, send)
         return [Trial(way, answers, firewalls, (), patience) for way in ways]
 
-    async def _ask(self, connection: Connection, routes: Sequence[Route], patience: float) -> Answers:
-        """The answers along the routes; a pod that several of them share gets one knock."""
+    async def _ask_along(self, routes: Sequence[Route], patience: float) -> Answers:
+        """The answers at each hop of the routes; a pod that several of them share gets one knock."""
         requests: list[Request] = []
         for route in routes:
             known = set(requests)
-            requests += [each for each in self._way(route, None).requests(patience) if each not in known]
+            requests += [each for each in self._way(route).requests(patience) if each not in known]
         answers: dict[Request, list[Answer]] = {}
-        for request, answer in zip(requests, await ask_from(connection, requests), strict=True):
+        for request, answer in zip(requests, await ask_from(self.connection, requests), strict=True):
             answers.setdefault(request, []).append(answer)
         return answers
 
-    def _way(self, route: Route, servers: Servers | None) -> Way:
+    def _way(self, route: Route, servers: Servers | None = None) -> Way:
         if route.container:
             return Way(route, self.entrance, (Backend(*route.container, self.entrance.machine),))
         controllers = self.objects.controllers(route) if route.ingress else ()

@@ -102,9 +102,9 @@ def blame(firewalls: Iterable[Firewall], ports: Collection[int], wanted: Callabl
     firewalls = list(firewalls)
     for firewall in (firewall for firewall in firewalls if not firewall.forwards):
         return f"{firewall.machine} does not forward packets; run `sysctl net.ipv4.ip_forward=1` there"
-    found = [(rule, each.machine) for each in firewalls for rule in each.rules if rule.concerns(ports)]
-    found = [(rule, machine) for rule, machine in found if wanted is None or wanted(rule)]
-    return _describe(*min(found, key=lambda pair: _doubt(pair[0]))) if found else ""
+    suspects = [(rule, each.machine) for each in firewalls for rule in each.rules if rule.concerns(ports)]
+    suspects = [(rule, machine) for rule, machine in suspects if wanted is None or wanted(rule)]
+    return _describe(*min(suspects, key=lambda pair: _doubt(pair[0]))) if suspects else ""
 
 
 def _doubt(rule: Rule) -> tuple[bool, ...]:

@@ -72,12 +72,12 @@ def _wrong_name(view: View, addresses: dict[str, frozenset[str] | None]) -> str:
     host, publics = view.route.host, sorted({entrance.public for entrance in view.answers})
     if not host:
         return ""
-    if (found := addresses[host]) is None:
+    if (targets := addresses[host]) is None:
         return f"the resolver gives no answer for {host}"
-    strays = found.difference(*(addresses[public] or () for public in publics))
-    if found and not strays:
+    strays = targets.difference(*(addresses[public] or () for public in publics))
+    if targets and not strays:
         return ""
-    fact = f"leads to {', '.join(sorted(strays))}" if found else "does not resolve"
+    fact = f"leads to {', '.join(sorted(strays))}" if targets else "does not resolve"
     return f"{host} {fact}; its DNS record should lead to {', '.join(publics)}"
 
 

@@ -36,7 +36,7 @@ async def find_routes(context: EnvironmentContext) -> list[Route]:
         routes += pod_routes(pod, recorded.get(pod.name, ()), context.tenant.namespace, acme=acme)
     holders = [each for each in environment.components if isinstance(each, KubernetesManifest | HelmRelease)]
     of_objects = await asyncio.gather(*(_object_routes(context, holder) for holder in holders))
-    return [*routes, *(route for found in of_objects for route in found)]
+    return [*routes, *(route for of_holder in of_objects for route in of_holder)]
 
 
 def entrances(context: EnvironmentContext, route: Route) -> list[Entrance]:

@@ -9,11 +9,14 @@ import subprocess
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
 
 from core.environment.visits import asking
+from core.environment.visits.certificates import expiry
+from core.environment.visits.route import Route
 from core.support.visitor import AT_ONCE, CAN_KNOCK, REFUSED, SILENT, UNTRUSTED, Answer, Request, ask
 
 HOST = "shop.example.test"
@@ -97,6 +100,9 @@ def test_a_certificate_matters_only_where_it_is_verified(tmp_path: Path, monkeyp
     tls.load_cert_chain(certificate, key)
     with answering(b"HTTP/1.1 200 OK\r\n\r\n", tls) as (port, _):
         assert get(port, host=HOST, tls=True).served
+        route, shaken = Route("web", "site", "alpha", 443, host=HOST), get(port, path=None, host=HOST, tls=True)
+        assert expiry(route, shaken, datetime.now(UTC)) == ""
+        assert f"{HOST} expired on" in expiry(route, shaken, datetime.now(UTC) + timedelta(days=31))
         assert get(port, host=HOST, tls=True, verify=True).error.startswith(UNTRUSTED)
         monkeypatch.setenv("SSL_CERT_FILE", str(certificate))
         assert get(port, host=HOST, tls=True, verify=True).served
