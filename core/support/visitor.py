@@ -13,6 +13,7 @@ import json
 import os
 import re
 import socket
+import string
 import struct
 import sys
 import threading
@@ -20,6 +21,7 @@ import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import TYPE_CHECKING, NamedTuple, TypeVar, cast
+from urllib.parse import quote
 
 if TYPE_CHECKING:
     import ssl
@@ -164,7 +166,8 @@ def _handshake(request: Request) -> Answer:
 
 def _get(request: Request, trust: ssl.SSLContext | None) -> Answer:
     host = request.host or (f"[{request.address}]" if ":" in request.address else request.address)
-    head = f"GET {request.path} HTTP/1.1\r\nHost: {host}\r\nUser-Agent: gondolier-health\r\nConnection: close\r\n\r\n"
+    path, host = (quote(text, safe=string.punctuation) for text in (request.path or "/", host))
+    head = f"GET {path} HTTP/1.1\r\nHost: {host}\r\nUser-Agent: gondolier-health\r\nConnection: close\r\n\r\n"
     with _connect(request, trust) as connection:
         connection.sendall(head.encode())
         page = _read_page(connection)

@@ -169,7 +169,8 @@ class Trial:
         for backend, answer in self._unreached(self.way.backends):
             if answer.error == REFUSED or backend.machine in self.silent:
                 return self._not_reached(self._noun, backend, answer)
-        path = self.way.route.page.path if self.way.route.page else ""
+        # A query may hold a token.
+        path = self.way.route.page.path.partition("?")[0] if self.way.route.page else ""
         for backend, answer in self._pages():
             if not (answer.served or self._unreached([backend])):
                 return f"{self._noun} on {backend.machine} fails GET {path} ({answer.text}); see its logs"

@@ -11,7 +11,7 @@ from functools import partial
 from core.environment.context import EnvironmentContext
 from core.environment.visits.firewall import blame, watching_firewalls
 from core.environment.visits.route import Entrance, Route
-from core.environment.visits.routes import entrances
+from core.environment.visits.routes import entrances, is_in_sight
 from core.support.visitor import CAN_KNOCK, UNTRUSTED, Answer, Request, ask_all, in_thread
 
 _SECONDS = 1.5
@@ -36,7 +36,8 @@ async def look_from_here(context: EnvironmentContext, routes: Sequence[Route]) -
 
     A name is only resolved. Requests go to the environment's own addresses, never to where a wrong record leads.
     """
-    doors = {route: entrances(context, route) for route in routes if route.port and (route.is_http or CAN_KNOCK)}
+    of_sites = {site: _in_sight(context, route) for site, route in {each.site: each for each in routes}.items()}
+    doors = {route: of_sites[route.site] for route in routes if route.port and (route.is_http or CAN_KNOCK)}
     doors = {route: each for route, each in doors.items() if each and (route.public or _all_silent(context, each))}
     requests = list(dict.fromkeys(_request(route, door) for route, each in doors.items() for door in each))
     names = list(
@@ -46,6 +47,10 @@ async def look_from_here(context: EnvironmentContext, routes: Sequence[Route]) -
     by_request, addresses = dict(zip(requests, answers, strict=True)), dict(zip(names, resolved, strict=True))
     views = (View(route, {door: by_request[_request(route, door)] for door in each}) for route, each in doors.items())
     return [View(view.route, view.answers, _wrong_name(view, addresses) or _failure(view)) for view in views]
+
+
+def _in_sight(context: EnvironmentContext, route: Route) -> list[Entrance]:
+    return [entrance for entrance in entrances(context, route) if is_in_sight(context, entrance)]
 
 
 def _all_silent(context: EnvironmentContext, doors: Sequence[Entrance]) -> bool:

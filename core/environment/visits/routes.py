@@ -52,6 +52,19 @@ def entrances(context: EnvironmentContext, route: Route) -> list[Entrance]:
     return [Entrance(node.name, blueprint.address(node), balancer_address(blueprint, node)) for node in gateways]
 
 
+def is_in_sight(context: EnvironmentContext, entrance: Entrance) -> bool:
+    """Whether an entrance's public address is the same machine for this computer.
+
+    A private address behind a jump host may be a stranger's in the network here.
+    """
+    with suppress(Trouble):
+        access = context.machine_access.access(entrance.machine)
+        shared = (cluster.gateways.address for cluster in context.environment.clusters())
+        is_floating = entrance.public not in (entrance.address, *shared)
+        return is_floating or (access.jump is None and access.address == entrance.address)
+    return False
+
+
 def has_api(context: EnvironmentContext, site: str) -> bool:
     """Whether a site is a cluster whose API is worth asking."""
     if (cluster := context.clusters.get(site)) is None:

@@ -87,7 +87,7 @@ def _change(desired: DesiredService) -> Change:
 
 def _summary(live: ServiceRow, manifest: dict[str, Any]) -> str:
     is_astray = live.spec.selector != manifest["spec"]["selector"]
-    return summarise_object(_as_object(live)) + "\nselects other pods" * is_astray
+    return summarise_object(_as_object(live)) + ("\nselects other pods" if is_astray else "")
 
 
 def _as_object(row: ServiceRow) -> dict[str, Any]:

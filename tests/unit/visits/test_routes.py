@@ -72,7 +72,7 @@ def ingress(path: str = "/", host: str = "a.example.org", **spec: object) -> Par
     return declared("Ingress", "networking.k8s.io/v1", {"rules": [{"host": host, "http": {"paths": paths}}]} | spec)
 
 
-BALANCER = {"type": "LoadBalancer"}
+BALANCER: Part = {"type": "LoadBalancer"}
 INTERNAL = None, "/ready"
 
 

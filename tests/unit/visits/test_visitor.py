@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -43,7 +44,7 @@ def answering(page: bytes, tls: ssl.SSLContext | None = None) -> Iterator[tuple[
         listener.shutdown(socket.SHUT_RDWR)
 
 
-def get(port: int, **fields: object) -> Answer:
+def get(port: int, **fields: Any) -> Answer:
     return ask([Request("127.0.0.1", port, "/healthz", timeout=30)._replace(**fields)])[0]
 
 
@@ -63,6 +64,12 @@ def test_only_an_error_of_the_server_is_no_answer(status: int, served: bool) -> 
 def test_what_is_not_http_is_no_answer(page: bytes, error: str) -> None:
     with answering(page) as (port, _):
         assert get(port).error == error
+
+
+def test_a_path_stays_a_path() -> None:
+    with answering(b"HTTP/1.1 200 OK\r\n\r\n") as (port, requests):
+        get(port, path="/ä b?c=%20\r\nX: y")
+    assert requests[0].startswith(b"GET /%C3%A4%20b?c=%20%0D%0AX:%20y HTTP/1.1\r\n")
 
 
 def test_the_404_of_traefik_is_marked() -> None:
@@ -88,7 +95,9 @@ def test_the_application_never_sees_a_knock() -> None:
 def test_answers_keep_the_order_of_many_requests() -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener, socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
-        requests = [Request(*each.getsockname(), timeout=30) for each in (listener, closed, closed)] * (AT_ONCE // 2)
+        requests = [Request("127.0.0.1", each.getsockname()[1], timeout=30) for each in (listener, closed, closed)] * (
+            AT_ONCE // 2
+        )
         assert [answer.served for answer in ask(requests)] == [True, False, False] * (AT_ONCE // 2)
 
 
