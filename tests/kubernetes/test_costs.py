@@ -1,0 +1,125 @@
+"""A run ends when the pages answer, and its figures agree with those of independent clients.
+
+The tests are one story: each finds the cluster as the one before left it.
+"""
+
+from __future__ import annotations
+
+import json
+import time
+import urllib.request
+from collections.abc import Iterator, Sequence
+from itertools import pairwise
+from typing import Any
+
+import pytest
+
+from tests.kubernetes.applications import catalogued, pod
+from tests.kubernetes.lab import Lab, document
+from tests.kubernetes.ledger import Ledger
+from tests.kubernetes.steady_requests import Requests
+
+pytestmark = [pytest.mark.long, pytest.mark.timeout(1800)]
+
+NAME, SUBNET, HOST = "costs", "10.109.0.0/24", "shop.example.org"
+
+TOLERANCE = 6.0
+"""Seconds by which two clients may differ: each waits up to five for a request that is lost."""
+
+Costs = dict[str, dict[str, Any]]
+
+
+def run(lab: Lab, *words: str) -> Costs:
+    """Run a command, and return its costs by name."""
+    *lines, last = map(json.loads, lab.run(*words, "--json", timeout=1500).splitlines())
+    print(*words, *(line["text"] for line in lines if not line["component"]), sep="\n  ")
+    return {cost["name"]: cost for cost in last["costs"]}
+
+
+def deploy(lab: Lab, workers: int = 0, **shop: Any) -> Costs:
+    """One machine with a page, a host name and PostgreSQL; and so many workers."""
+    counts = {"workers": {"count": workers, "max": 2}, "gateways": {"count": 0, "max": 1}}
+    declared = json.loads(document(lab.registry, **counts, addons={"metrics": False})) | {"environment": NAME}
+    declared["provider"]["subnet"] = SUBNET
+    declared["components"][1]["applications"][0] |= {"name": "web", "probe": {"kind": "http", "port": 80}}
+    declared["components"][1]["applications"][0]["ports"] = [{"port": 80, "scope": "public", "host": "example.org"}]
+    ports = [{"port": 80, "scope": "public", "host": HOST}]
+    declared["components"] += [
+        pod("shop", {"name": "shop", "image": "nginx:1.30", "ports": ports} | shop),
+        pod("db", catalogued("postgresql", "db")),
+    ]
+    (file := lab.home / "costs.yaml").write_text(json.dumps(declared))
+    lab.run("apply", str(file))
+    return run(lab, "deploy", NAME)
+
+
+def database(lab: Lab) -> dict[str, Any]:
+    return next(row for row in lab.json("endpoints", NAME) if (row["component"], row["scope"]) == ("db", "public"))
+
+
+@pytest.fixture(scope="module")
+def url(lab: Lab) -> Iterator[str]:
+    """The address of the gateway, whose page is asked for at once after the first deployment."""
+    try:
+        deploy(lab)
+        address = f"http://{database(lab)['address']}/"
+        assert_page_answers(address)
+        yield address
+    finally:
+        lab.run("destroy", NAME, "--yes", code=None)
+
+
+@pytest.fixture(scope="module")
+def ledger(lab: Lab, url: str) -> Iterator[Ledger]:
+    endpoint, password = database(lab), (lab.home / f"keys/{NAME}/secrets/db/db/POSTGRES_PASSWORD").read_text()
+    with Ledger(endpoint["address"], endpoint["port"], password) as writing:
+        writing.wait_for_writes()
+        yield writing
+
+
+@pytest.fixture
+def visitor(url: str) -> Iterator[Requests]:
+    (requests := Requests(url, "example.org")).start()
+    while not requests.answered:
+        time.sleep(0.1)
+    yield requests
+    requests.finish()
+
+
+def assert_page_answers(url: str) -> None:
+    with urllib.request.urlopen(urllib.request.Request(url, headers={"Host": HOST}), timeout=5) as answer:
+        assert answer.status == 200
+
+
+def assert_agrees(cost: dict[str, Any], answered: Sequence[float], since: float) -> None:
+    """The run's seconds away are the sum of the client's pauses."""
+    times = [since, *(moment for moment in answered if moment > since), time.time()]
+    away = sum(later - earlier for earlier, later in pairwise(times) if later - earlier > 2)
+    print(f"{cost['name']}: the run says {cost['away']} s, the client {away:.1f} s")
+    assert cost["away"] == pytest.approx(away, abs=TOLERANCE)
+
+
+def test_the_only_machine_reboots(lab: Lab, url: str, ledger: Ledger, visitor: Requests) -> None:
+    since = time.time()
+    costs = run(lab, "action", f"{NAME}/alpha", "reboot")
+    assert_page_answers(url)
+    assert (costs["web"]["during"], costs["web"]["answers"]) == ("kube-1 rebooted", True)
+    assert_agrees(costs["web"], visitor.answered, since)
+    assert_agrees(costs["db"], ledger.answered, since)
+
+
+def test_a_new_version_answers_when_its_deployment_ends(lab: Lab, url: str, visitor: Requests) -> None:
+    costs = deploy(lab, env={"VERSION": "2"})
+    assert_page_answers(url)
+    assert (costs["web"]["failed"], visitor.failures) == (0, [])
+
+
+def test_the_database_moves_to_a_worker_and_on_to_its_successor(lab: Lab, ledger: Ledger, visitor: Requests) -> None:
+    deploy(lab, workers=1, env={"VERSION": "2"})
+    (instance,) = lab.component(NAME, "db")["instances"]
+    ledger.wait_for_writes()
+    since = time.time()
+    costs = run(lab, "action", f"{NAME}/alpha/{instance['node']}", "replace-node")
+    assert costs["db"]["failed"] > 0 and "drained" in costs["db"]["during"]
+    assert_agrees(costs["db"], ledger.answered, since)
+    assert_agrees(costs["web"], visitor.answered, since)
