@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+
 from tests.server.serving import Server
 from tests.simulator.home import Home
 from tests.simulator.terminal import left_on_screen, on_terminal
@@ -18,10 +20,18 @@ def test_a_task_shows_its_stages_while_it_runs_and_afterwards(server: Server) ->
     for left in (live, shown_by(home, "tasks", "lab", task)):
         assert left.startswith("scale-workers-up lab  succeeded"), left
         assert ("● nodes" in left, "finished in" in left, "scale-workers-up finished" in left) == (True, False, False)
+        assert "\n● web/site: 0 of " in left, left
         assert "http://" in left.splitlines()[-1]
     assert shown_by(home, "tasks", "lab", task, "-v").count("finished in") == home.run("tasks", "lab", task).count(
         "finished in"
     )
+
+
+def test_the_costs_of_a_task_are_in_its_json_and_in_the_history(server: Server) -> None:
+    home = server.user("bea", "operate")
+    (cost,) = json.loads(home.run("action", "lab/web", "recreate-pod", "--json").splitlines()[-1])["costs"]
+    assert (cost["name"], cost["answers"], cost["requests"] > 0) == ("web/site", True, True)
+    assert home.json("history", "lab", str(home.json("history", "lab")[0]["number"]))["costs"] == [cost]
 
 
 def test_a_token_that_may_not_view_gets_the_lines(server: Server) -> None:

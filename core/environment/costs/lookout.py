@@ -12,20 +12,25 @@ from core.catalogue.kept_images import expand_as_deployed
 from core.environment.context import EnvironmentContext
 from core.environment.costs.way import Port, Reply, Way, port_of
 from core.environment.visits.asking import ask_from
+from core.environment.visits.checking import check_routes, servers_of
 from core.environment.visits.route import Entrance, Route
 from core.environment.visits.routes import API_SECONDS, entrances, find_routes, has_api
+from core.machines.ssh.connection import Connection
 from core.machines.ssh.connections import Connections
 from core.model.environment import Environment
 from core.model.schema.release import HelmRelease
 from core.store.documents import parse_stored, with_attachments
 from core.support.errors import Trouble, Unknown, Unreachable
-from core.support.visitor import Answer, ask_all
+from core.support.visitor import TIMEOUT, Answer, Request, ask_all
 
 Replies = dict[Way, Reply]
 """A way is missing if its request could not be sent."""
 
-_SSH_SECONDS = 3.0
-"""What a machine may take for a login and the start of Python."""
+_SSH_SECONDS = 10.0
+"""What a busy machine may take for a login and the start of Python."""
+
+_CAUSE_SECONDS = 30.0
+_MOST_PODS = 3
 
 
 class Lookout:
@@ -82,10 +87,19 @@ class Lookout:
                     return await (await self._context.api(site)()).get("/version") is not None
         return False
 
-    async def ask_here(self, ways: Collection[Way], timeout: float) -> Replies:
-        """Ask from this computer, on those ways that have an address for it."""
+    async def ask_here(self, ways: Collection[Way], timeout: float, *, beside_steps: bool = False) -> Replies:
+        """Ask from this computer, on those ways that have an address for it; gateways knock at the pods."""
         requests = {way: way.outside._replace(timeout=timeout) for way in ways if way.outside}
-        return _replies(requests, await ask_all([*requests.values()]))
+        replies = _replies(requests, await ask_all([*requests.values()]))
+        doubtful = [way for way in requests if way.ends_at_gateway and replies[way].served]
+        behind = await self.ask_there(doubtful, timeout, beside_steps=beside_steps)
+        for way in doubtful:
+            if way in behind and not behind[way].no_ssh:
+                replies[way] = replies[way] if behind[way].served else behind[way]
+            elif beside_steps:
+                # A gateway that boots may answer before its sshd does.
+                del replies[way]
+        return replies
 
     async def ask_there(self, ways: Collection[Way], timeout: float, *, beside_steps: bool = False) -> Replies:
         """Ask from the machine of each way; one that is out of reach serves nobody."""
@@ -94,8 +108,15 @@ class Lookout:
         by_machine = await asyncio.gather(*(_ask_machine(connections, group, timeout) for group in groups))
         return {way: reply for replies in by_machine for way, reply in replies.items()}
 
-    async def causes(self, ways: Collection[Way]) -> Mapping[Port, str]:
-        """Why ports do not answer, as far as the check of `status` finds that out."""
+    async def causes(self, ways: Collection[Way], *, has_changed: bool) -> dict[Port, str]:
+        """Why ports do not answer, as far as the check of `status` finds that out in time."""
+        view, routes = copy(self._context), {way.port: way.route for way in ways}
+        with suppress(Trouble, OSError, Unknown):
+            async with asyncio.timeout(_CAUSE_SECONDS):
+                if has_changed:
+                    await view.observe(API_SECONDS)
+                findings = await check_routes(view, [*routes.values()])
+                return {port_of(finding.route): finding.cause for finding in findings if finding.health != "unknown"}
         return {}
 
 
@@ -103,13 +124,31 @@ async def _ask_machine(connections: Connections, ways: Sequence[Way], timeout: f
     machine = ways[0].machine
     try:
         async with asyncio.timeout(timeout + _SSH_SECONDS):
-            requests = [way.inside._replace(timeout=timeout) for way in ways]
-            return _replies(ways, await ask_from(await connections.get(machine), requests))
+            return await _ask_through(await connections.get(machine), ways, timeout)
     except (Unreachable, OSError):
-        return {way: Reply(False, f"{machine} does not answer over SSH") for way in ways if not way.shared}
+        reply = Reply(False, f"{machine} does not answer over SSH", no_ssh=True)
+        return {way: reply for way in ways if not way.shared}
     except Trouble:
         # A refused login or a missing Python says nothing about visitors; the run's end names what it could not ask.
         return {}
+
+
+async def _ask_through(connection: Connection, ways: Sequence[Way], timeout: float) -> Replies:
+    """Where a request ends at the gateway, one of the pods that it sends connections to must answer a knock, too."""
+    short = [way for way in ways if way.ends_at_gateway]
+    servers = await servers_of(connection, short[0].route) if short else None
+    pods = {way: _knocks(servers.get(way.inside.port, {}), timeout) for way in short} if servers is not None else {}
+    knocks = [knock for of_way in pods.values() for knock in of_way]
+    answers = await ask_from(connection, [*(way.inside._replace(timeout=timeout) for way in ways), *knocks])
+    reached = {knock for knock, answer in zip(knocks, answers[len(ways) :], strict=True) if answer.served}
+    replies = _replies(ways, answers[: len(ways)])
+    alone = (way for way, of_way in pods.items() if replies[way].served and reached.isdisjoint(of_way))
+    return replies | dict.fromkeys(alone, Reply(False, "no pod behind the gateway answers"))
+
+
+def _knocks(servers: Mapping[tuple[str, int], bool], timeout: float) -> list[Request]:
+    in_use = [server for server, is_up in servers.items() if is_up][:_MOST_PODS]
+    return [Request(address, port, timeout=min(timeout, TIMEOUT)) for address, port in in_use]
 
 
 def _replies(ways: Collection[Way], answers: Sequence[Answer]) -> Replies:

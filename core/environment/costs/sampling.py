@@ -31,7 +31,8 @@ def interval_for(ports: int) -> float:
 class Sampler:
     """Sends each port a request at a steady rate, whether or not the last one has ended.
 
-    The ways in `from_here` are asked from this computer, the others from their machines.
+    The ways in `from_here` are asked from this computer, the others from their machines. Replies are counted in the
+    order of their requests; those that need SSH queue apart, because a machine that is away holds them up.
     """
 
     def __init__(self, lookout: Lookout, report: Report) -> None:
@@ -39,10 +40,9 @@ class Sampler:
         self.tallies: dict[Port, Tally] = {}
         self.from_here: set[Way] = set()
         self.activities: list[Activity] = []
-        self._rounds: deque[tuple[float, asyncio.Task[Replies]]] = deque()
+        self._rounds: dict[bool, deque[tuple[float, asyncio.Task[Replies]]]] = {False: deque(), True: deque()}
         self._announced: dict[Port, float] = {}
         self._announcements = 0
-        self._last_ssh = -_SSH_INTERVAL
 
     @property
     def costs(self) -> list[Cost]:
@@ -65,47 +65,56 @@ class Sampler:
         self.tallies = {port: tally for port, tally in self.tallies.items() if port not in ports}
 
     async def run(self) -> None:
-        """Measure until cancelled."""
+        """Measure until cancelled. Each call over SSH starts Python, so these are fewer."""
+        last_ssh = -_SSH_INTERVAL
         while True:
             self._count_ended()
             now = time.monotonic()
-            if ways := self._due(now):
-                self._rounds.append((now, asyncio.create_task(self._ask(ways))))
+            self._send(now, over_ssh=False)
+            if now - last_ssh >= _SSH_INTERVAL:
+                last_ssh = now
+                self._send(now, over_ssh=True)
             await asyncio.sleep(interval_for(len(self.tallies)))
 
     async def finish(self, patience: float) -> None:
-        """Count the requests that end within so many seconds, and drop the others."""
-        try:
-            if self._rounds:
-                await asyncio.wait([task for _, task in self._rounds], timeout=patience)
-            self._count_ended()
-        finally:
-            self.drop_requests()
+        """Count the requests that end within so many seconds."""
+        if tasks := [task for rounds in self._rounds.values() for _, task in rounds]:
+            await asyncio.wait(tasks, timeout=patience)
+        self._count_ended()
 
     def drop_requests(self) -> None:
-        while self._rounds:
-            self._rounds.pop()[1].cancel()
+        for rounds in self._rounds.values():
+            while rounds:
+                rounds.pop()[1].cancel()
 
-    def _due(self, now: float) -> list[Way]:
-        """Each call over SSH starts Python, so these are fewer."""
-        with_ssh = now - self._last_ssh >= _SSH_INTERVAL
-        self._last_ssh = now if with_ssh else self._last_ssh
-        return [tally.next_way() for tally in self.tallies.values() if with_ssh or self.from_here >= {*tally.ways}]
+    def _send(self, now: float, *, over_ssh: bool) -> None:
+        if ways := [tally.next_way() for tally in self.tallies.values() if self._needs_ssh(tally) == over_ssh]:
+            self._rounds[over_ssh].append((now, asyncio.create_task(self._ask(ways))))
+
+    def _needs_ssh(self, tally: Tally) -> bool:
+        return any(way.ends_at_gateway or way not in self.from_here for way in tally.ways)
 
     async def _ask(self, ways: Sequence[Way]) -> Replies:
+        """An answer that had to wait for its machine's return says nothing about the time of the request."""
+        began, inside = time.monotonic(), [way for way in ways if way not in self.from_here]
         here, there = await asyncio.gather(
-            self._lookout.ask_here([way for way in ways if way in self.from_here], TIMEOUT),
-            self._lookout.ask_there([way for way in ways if way not in self.from_here], TIMEOUT, beside_steps=True),
+            self._lookout.ask_here([way for way in ways if way not in inside], TIMEOUT, beside_steps=True),
+            self._lookout.ask_there(inside, TIMEOUT, beside_steps=True),
         )
-        return here | there
+        is_late = time.monotonic() - began > TIMEOUT + _SSH_INTERVAL
+        return here | {way: reply for way, reply in there.items() if not (is_late and reply.served)}
 
     def _count_ended(self) -> None:
-        while self._rounds and self._rounds[0][1].done():
-            sent, task = self._rounds.popleft()
-            for way, reply in task.result().items():
-                if tally := self.tallies.get(way.port):
-                    tally.add(way, sent, reply, "" if reply.served else doing(self.activities, way, sent + 0.1))
-                    self._announce(way.port, tally)
+        for rounds in self._rounds.values():
+            while rounds and rounds[0][1].done():
+                sent, task = rounds.popleft()
+                self._count(sent, task.result())
+
+    def _count(self, sent: float, replies: Replies) -> None:
+        for way, reply in replies.items():
+            if tally := self.tallies.get(way.port):
+                tally.add(way, sent, reply, "" if reply.served else doing(self.activities, way, sent + _INTERVAL))
+                self._announce(way.port, tally)
 
     def _announce(self, port: Port, tally: Tally) -> None:
         """Report when a port has gone and when it is back, for those who see only lines."""

@@ -33,14 +33,20 @@ class Way:
     route: Route = field(compare=False)
     shared: bool = field(default=False, compare=False)
 
+    @property
+    def ends_at_gateway(self) -> bool:
+        """Whether its request is a knock that HAProxy answers, which it does for pods that have just gone, too."""
+        return not self.route.is_http and self.route.container is None
+
 
 @dataclass(frozen=True, slots=True)
 class Reply:
-    """The answer to one request, or the error in its place."""
+    """The answer to one request, or the error in its place; `no_ssh` if that is about the machine that asks."""
 
     served: bool
     text: str = ""
     seconds: float = 0.0
+    no_ssh: bool = False
 
 
 def port_of(route: Route) -> Port:

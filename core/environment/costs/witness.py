@@ -23,9 +23,10 @@ from core.environment.costs.way import Port, Way
 from core.environment.restricted_deployment import is_warning
 from core.support.visitor import TIMEOUT as SHORT_TIMEOUT
 
-_FIRST_LOOK_SECONDS = 20.0
+_FIRST_LOOK_SECONDS = 40.0
 _REFRESH_SECONDS = 2.0
 _SHOW_SECONDS = 0.5
+_SETTLING_SECONDS = 1.0
 _PAUSE, _CHECKS_PER_SECOND = 0.05, 100
 _MOST_NAMES = 5
 
@@ -100,7 +101,7 @@ class Visitors:
             self._replies = await self._include_answering(self._former, beside_steps=False)
 
     async def _include_answering(self, ways: Collection[Way], *, beside_steps: bool) -> Replies:
-        here = await self._lookout.ask_here(ways, SHORT_TIMEOUT)
+        here = await self._lookout.ask_here(ways, SHORT_TIMEOUT, beside_steps=beside_steps)
         reached = {way for way, reply in here.items() if reply.served}
         others = [way for way in ways if way not in reached]
         replies = here | await self._lookout.ask_there(others, SHORT_TIMEOUT, beside_steps=beside_steps)
@@ -179,6 +180,7 @@ class Visitors:
         await self._find_wanted()
         wait, was_patient = Wait({way: self._expectation(way) for way in self._wanted}), not impatient.is_set()
         self._sampler.forget(self._sampler.tallies.keys() - {way.port for way in wait.ways})
+        await _unless(impatient, asyncio.sleep(self._unsettled_seconds()))
         await self._check(wait, list(wait.ways), time.monotonic(), TIMEOUT if was_patient else SHORT_TIMEOUT)
         await _unless(impatient, self._wait(wait))
         cut_short = was_patient and impatient.is_set() and bool(wait.pending)
@@ -187,6 +189,11 @@ class Visitors:
         for cost in summarized(costs):
             self._report(cost.text)
         return Verdict(costs, await self._complain(wait, impatient), cut_short)
+
+    def _unsettled_seconds(self) -> float:
+        """Gateways follow a change a moment later, and answer as before until then."""
+        ends = [activity.ended for activity in self._sampler.activities if activity.stops and self._sampler.tallies]
+        return min(max(ends, default=0.0) + _SETTLING_SECONDS - time.monotonic(), _SETTLING_SECONDS)
 
     def _expectation(self, way: Way) -> Awaited:
         """A gateway that is new or was broken owes an answer only if no other is left that gave one."""
@@ -245,7 +252,7 @@ class Visitors:
 
         async def find_causes() -> None:
             with self._guarded():
-                causes.update(await self._lookout.causes(wait.unanswered))
+                causes.update(await self._lookout.causes(wait.unanswered, has_changed=bool(self._sampler.activities)))
 
         if wait.unanswered:
             await _unless(impatient, find_causes())

@@ -121,7 +121,7 @@ class _Visitor:
         """A route with a pod on a silent machine gets its trial at once, so that nobody waits for that twice."""
         risky = [route for route in routes if self._silent.intersection(self._way(route).machines)][:_MAX_TRIALS]
         servers, (answers, expired), early = await asyncio.gather(
-            _servers(self.connection, routes[0]),
+            servers_of(self.connection, routes[0]),
             self._ask_once([route for route in routes if route not in risky]),
             self._ask_along(risky, TIMEOUT),
         )
@@ -182,7 +182,7 @@ def _at_first_sight(way: Way, answer: Answer) -> _Visit:
     return _Visit(name, False, f"a request through {name} fails ({'no pod' if answer.served else answer.text})")
 
 
-async def _servers(connection: Connection, route: Route) -> Servers | None:
+async def servers_of(connection: Connection, route: Route) -> Servers | None:
     """What a gateway's HAProxy sends each port to; None if it does not answer, and on a Docker host."""
     if route.container:
         return None
