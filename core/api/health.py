@@ -11,9 +11,15 @@ from core.support.lazy_dataclasses import dataclass
 
 REACHABLE = "Reachable"
 """The condition type for an application whose pods are ready but cannot be reached. It is present only while false."""
+MACHINES_ANSWER, DAEMONS_RUNNING, DISKS_HAVE_ROOM = "MachinesAnswer", "DaemonsRunning", "DisksHaveRoom"
+NO_PRESSURE, JOBS_SUCCEED, HOST_CERTIFICATES_VALID = "NoPressure", "JobsSucceed", "HostCertificatesValid"
+NONE_ANSWERS = "NoneAnswers"
+"""The reason of `MachinesAnswer` if none does; then this computer may be the one that is cut off."""
+SELF_EXPLAINING = (DAEMONS_RUNNING, DISKS_HAVE_ROOM, NO_PRESSURE, JOBS_SUCCEED)
+"""The conditions that name a cause. They are no outage themselves: containers outlive their daemons."""
 NOT_CHECKED = "not checked yet"
 _WORST_FIRST: tuple[Health, ...] = ("down", "degraded", "unknown", "well")
-_OF_OUTAGES = ("Unreachable", "QuorumLost", "NotDeployed")
+_OF_OUTAGES = ("Unreachable", "QuorumLost", "NotDeployed", NONE_ANSWERS, "NoneRunning", "NoReplica")
 _OF_SUMMARIES = ("AllConditionsHold", "ConditionsMissing", "NotLooked", "BeingCreated")
 
 
@@ -71,10 +77,12 @@ def _is_observed(verdict: Verdict) -> bool:
 def _faults(component: ComponentStatus) -> Iterator[Verdict]:
     if any(condition.reason == "NotLooked" for condition in component.conditions):
         yield Verdict("unknown", NOT_CHECKED)
-    for condition in unmet_conditions(component):
+    # What has made it unreachable comes before what is only down with it, such as "2 of 2 replicas are ready; …".
+    for condition in sorted(unmet_conditions(component), key=lambda condition: condition.reason not in _OF_OUTAGES):
         message = (condition.message or condition.reason).removeprefix(f"{component.name}: ")
         health = condition_health(component, condition)
-        cause = f"{component.name}: {(health == 'degraded' and _silence(component)) or message}"
+        is_consequence = health == "degraded" and condition.type not in SELF_EXPLAINING
+        cause = f"{component.name}: {(is_consequence and _silence(component)) or message}"
         yield Verdict(health, cause, component, condition)
     if any(each.type in (SERVED, REACHABLE) and each.reason == "Unreachable" for each in component.conditions):
         return
@@ -100,7 +108,9 @@ def condition_health(component: ComponentStatus, condition: ConditionStatus) -> 
         return "well"
     if condition.status == "Unknown" and not (condition.type == "GatewaysServing" and _has_lost_gateway(component)):
         return "unknown"
-    return "down" if condition.reason in _OF_OUTAGES or _is_out(component) else "degraded"
+    if condition.reason in _OF_OUTAGES or (condition.type, condition.reason) == (HOST_CERTIFICATES_VALID, "Expired"):
+        return "down"
+    return "down" if condition.type not in SELF_EXPLAINING and _is_out(component) else "degraded"
 
 
 def _is_out(component: ComponentStatus) -> bool:

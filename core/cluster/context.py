@@ -10,7 +10,7 @@ from typing import TypeVar, cast
 
 from core.cluster.daemons.etcd import etcdctl
 from core.cluster.spec.blueprint import Blueprint, quirks_of
-from core.cluster.spec.membership import Member
+from core.cluster.spec.membership import Member, quorum
 from core.cluster.spec.update_order import UpdateOrder
 from core.cluster.spec.versions import recorded_versions
 from core.kube.client.api import Cluster, Object
@@ -20,10 +20,13 @@ from core.model.schema.role import Role
 from core.providers.base import CloudMachine
 from core.providers.machine_context import MachineContext, Node, single_change
 from core.support.deadlines import SLOW_ANSWER
-from core.support.errors import Transient, Trouble, Unknown
+from core.support.errors import Transient, Trouble, Unknown, Unreachable
 from core.support.racing import staggered_race
 
-__all__ = ["ETCD_ROSTER", "ETCD_STARTED", "ClusterContext", "single_change"]
+__all__ = ["API_SERVER", "ETCD", "ETCD_ROSTER", "ETCD_STARTED", "ClusterContext", "single_change"]
+
+API_SERVER, ETCD = "kube-apiserver.service", "etcd.service"
+_OUT = ("stopped", "hung")
 
 ETCD_STARTED = "etcd-up"
 """Key in the store: whether the cluster's etcd was ever up. If so, it must never be bootstrapped again."""
@@ -90,6 +93,25 @@ class ClusterContext(MachineContext):
         """Whether the machine of any API server is running."""
         return any(self.exists(node) for node in self.blueprint.layout.api_servers)
 
+    def is_out(self, machine: str, unit: str) -> bool:
+        """Whether a status knows that asking this daemon is a waste of time."""
+        return self.is_silent(machine) or self.ailment(machine, unit) in _OUT
+
+    def api_candidates(self) -> Sequence[Node]:
+        """The control planes whose address is known, else the first one, whose absence is then the error.
+
+        Raises:
+            Unreachable: a status knows that none can answer.
+        """
+        control_planes, voters = self.blueprint.layout.api_servers, self.blueprint.voters
+        known = [node for node in control_planes if node.name in self.blueprint.addresses] or control_planes[:1]
+        if sum(self.ailment(name, ETCD) not in _OUT for name in voters) < quorum(len(voters)):
+            raise Unreachable("the API server cannot answer without etcd", where=self.name)
+        if living := [node for node in known if not self.is_out(node.name, API_SERVER)]:
+            return living
+        names = ", ".join(node.name for node in known)
+        raise Unreachable(f"the API server does not answer on {names}", where=self.name)
+
     async def listed(self, path: str, fields: str = "") -> list[Object]:
         """The objects at a path; none if the API is down. It is waited for longer if a control plane has answered."""
         if not self.api_exists:
@@ -138,7 +160,8 @@ class ClusterContext(MachineContext):
             return await query(await self.connect(node))
 
         # Machines that were unreachable at the start of the run probably still are.
-        queries = [partial(ask, node) for node in sorted(nodes, key=lambda node: not self.is_reachable(node))]
+        ordered = sorted(nodes, key=lambda node: (not self.is_reachable(node), self.is_out(node.name, ETCD)))
+        queries = [partial(ask, node) for node in ordered]
         answer, winner, failures = await staggered_race(queries, _VOTER_DELAY)
         if winner is None:
             raise next((failure for failure in reversed(failures) if failure is not None), _no_voter(self.name))

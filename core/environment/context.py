@@ -33,7 +33,6 @@ from core.kube.client.api import Cluster
 from core.kube.client.embedded_kubeconfig import API_PORT
 from core.kube.client.lazy_imports import load_aiohttp
 from core.machines.artifacts import effective_table
-from core.machines.facts import gather_host
 from core.machines.observed import HostFacts
 from core.machines.ssh.connections import Connections
 from core.model.environment import Environment
@@ -43,7 +42,7 @@ from core.model.schema.machine_names import MachineName
 from core.model.schema.providers import Kubeconfig
 from core.providers.base import Cloud, CloudMachine, InventoryHost, MachineSpec, ManagesNetwork
 from core.providers.factory import ProviderContext, open_provider
-from core.providers.machine_context import MachineContext
+from core.providers.machine_context import Ask, MachineContext, host_facts
 from core.providers.provisioning import inspect_host
 from core.store.documents import with_attachments
 from core.store.keys import host_key_file, keys_directory
@@ -52,7 +51,7 @@ from core.store.replacements import pending_replacements as unwanted_machines
 from core.store.settings import read_settings
 from core.store.store import Store
 from core.store.surroundings import surroundings
-from core.support.deadlines import SLOW_ANSWER, Deadline
+from core.support.deadlines import SLOW_ANSWER
 from core.support.errors import Trouble
 from core.support.programs import Completed
 from core.workloads.tenant import SOLE_TENANT, Tenant
@@ -134,17 +133,18 @@ class EnvironmentContext:
         """From the next `observe` on, deployments keep versions and machines, and remove nothing; see `AsInstalled`."""
         self.as_installed, self.acts_on = AsInstalled(rebuild), ""
 
-    async def observe(self, patience: float = SLOW_ANSWER) -> None:
+    async def observe(self, patience: float = SLOW_ANSWER, ask: Ask | None = None) -> None:
         """Query the provider and every existing machine, and build the components' contexts from the answers.
 
-        A machine that has not logged us in or answered after `patience` seconds counts as silent.
+        A machine that has not logged us in or answered after `patience` seconds counts as silent, unless there
+        is another way to `ask` it.
         """
         await self.find_machines()
         self.load_components()
-        self.facts = {}
+        self.facts, ask = {}, ask or partial(host_facts, patience)
         await asyncio.gather(
             *((asyncio.to_thread(load_aiohttp),) if self.clusters and self.machines else ()),
-            *(self._gather_facts(component, nodes, patience) for component, nodes in self.components_with_nodes()),
+            *(self._gather_facts(component, nodes, ask) for component, nodes in self.components_with_nodes()),
         )
         leaving = {node.name for cluster in self.clusters.values() for node in cluster.blueprint.layout.leaving}
         # An inventory has no power state: a machine counts as lost if it was removed from it and does not answer.
@@ -239,8 +239,8 @@ class EnvironmentContext:
             return self.existing.api
 
         async def opened() -> Cluster:
-            blueprint = self.clusters[cluster].blueprint
-            servers = {node.name: self._direct_api_url(cluster, node) for node in self._api_nodes(cluster)}
+            blueprint, nodes = self.clusters[cluster].blueprint, self.clusters[cluster].api_candidates()
+            servers = {node.name: self._direct_api_url(cluster, node) for node in nodes}
             # A run may change the control planes, the certificate or the authority that it began with. The earlier
             # client stays open, because other steps may be using it.
             access = cluster, *servers.items(), blueprint.pair("super-admin").certificate, blueprint.authority("ca")
@@ -258,12 +258,6 @@ class EnvironmentContext:
         """The API's URL for users who reach the control planes directly: that of one that is ready."""
         name = await (await self.api(cluster)()).server()
         return self._direct_api_url(cluster, self.clusters[cluster].blueprint.layout.node(name))
-
-    def _api_nodes(self, cluster: str) -> Sequence[Node]:
-        """The control planes whose address is known, else the first one, whose absence is then the error."""
-        blueprint = self.clusters[cluster].blueprint
-        control_planes = blueprint.layout.api_servers
-        return [node for node in control_planes if node.name in blueprint.addresses] or control_planes[:1]
 
     def _direct_api_url(self, cluster: str, node: Node) -> str:
         """The URL of a control plane's API server for users who reach it directly."""
@@ -383,13 +377,12 @@ class EnvironmentContext:
         (self.clusters.get(spec.component) or self.hosts[spec.component]).consider(host.name, facts)
         return facts
 
-    async def _gather_facts(self, context: MachineContext, nodes: Sequence[Node], patience: float) -> None:
+    async def _gather_facts(self, context: MachineContext, nodes: Sequence[Node], ask: Ask) -> None:
         """Gather the facts of all existing machines; one that does not answer is skipped."""
 
         async def gather_from(node: Node) -> None:
             try:
-                async with Deadline(patience):
-                    facts = await gather_host(await context.connect(node))
+                facts = await ask(context, node)
             except (Trouble, OSError, TimeoutError):
                 # This includes refused logins: the machine's own step reports them, and other machines go on.
                 return

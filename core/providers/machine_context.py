@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 
 from core.engine.step import Action, Apply, Change, Probe, Step
 from core.machines.artifacts import Artifacts
+from core.machines.facts import gather_host
 from core.machines.observed import HostFacts
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.connections import Connections
+from core.machines.ssh.silence import Silent
 from core.machines.state import DesiredState
 from core.machines.steps import Verify, machine_step
+from core.machines.vitals import Ailment, Vitals
 from core.model.phases import Phase
 from core.model.schema.role import HasRoles, Role
 from core.providers.base import Cloud, CloudMachine
@@ -20,6 +23,7 @@ from core.store.keys import delete_host_key
 from core.store.machines import MachineRecord
 from core.store.replacements import clear_replacement, is_replacement_pending
 from core.store.store import Store
+from core.support.deadlines import Deadline
 from core.support.errors import Trouble
 
 
@@ -45,6 +49,7 @@ class MachineContext:
     `machines` are those at the provider, kept up to date by the steps that create and delete. `identity` returns the
     record of a machine that is about to be created, with its pinned host key. `check` refuses a machine, given by
     its name and facts, that the component cannot use; else it returns a warning, or "".
+    Only a status has `vitals`, and the errors of the machines that left its first request `unanswered`.
     """
 
     environment: str
@@ -57,6 +62,16 @@ class MachineContext:
     ownership: Ownership
     check: Callable[[str, HostFacts], str]
     machines: dict[str, CloudMachine] = field(default_factory=dict)
+    vitals: dict[str, Vitals] = field(default_factory=dict)
+    unanswered: dict[str, Trouble] = field(default_factory=dict)
+
+    def is_silent(self, machine: str) -> bool:
+        """Whether no packet has come from the machine."""
+        return isinstance(self.unanswered.get(machine), Silent)
+
+    def ailment(self, machine: str, unit: str) -> Ailment | None:
+        """What is known to be wrong with a daemon."""
+        return self.vitals[machine].ailments.get(unit) if machine in self.vitals else None
 
     def exists(self, node: Node) -> bool:
         """Whether the machine exists and is running."""
@@ -69,9 +84,11 @@ class MachineContext:
         return machine.id if machine is not None and self.cloud.keeps_machines else node.name
 
     async def connect(self, node: Node) -> Connection:
-        """The shared connection to a machine. Raises `Trouble` if it is not running."""
+        """The shared connection to a machine. Raises `Trouble` if it is not running, or has just given no answer."""
         if not self.exists(node):
             raise Trouble("this machine is not running", where=node.name, fix="deploy the environment")
+        if trouble := self.unanswered.get(node.name):
+            raise type(trouble)(trouble.what, where=node.name, fix=trouble.fix)
         return await self.connections.get(node.name)
 
     def is_recorded(self, node: Node) -> bool:
@@ -154,6 +171,15 @@ class MachineContext:
             deadline=deadline,
             verify=verify,
         )
+
+
+Ask = Callable[[MachineContext, Node], Awaitable[HostFacts]]
+
+
+async def host_facts(patience: float, context: MachineContext, node: Node) -> HostFacts:
+    """A machine's facts. Raises `TimeoutError` if it has neither logged us in nor answered for `patience` seconds."""
+    async with Deadline(patience):
+        return await gather_host(await context.connect(node))
 
 
 def single_change(action: Action, subject: str, after: str = "") -> list[Change]:

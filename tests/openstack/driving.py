@@ -37,7 +37,7 @@ from core.model.document import dump, parse
 from core.model.environment import Environment
 from core.model.phases import Phase
 from core.providers.base import OpenPort
-from core.providers.machine_context import MachineContext, Node
+from core.providers.machine_context import Ask, MachineContext, Node
 from core.providers.openstack.client.calls import Calls
 from core.providers.provisioning import create_step
 from core.store.store import Store
@@ -52,7 +52,7 @@ SHORT_PAUSES = Policy(sleep=lambda seconds: asyncio.sleep(seconds / 4))
 class ContextWithoutSsh(EnvironmentContext):
     """An environment without logins to its machines."""
 
-    async def _gather_facts(self, context: MachineContext, nodes: Sequence[Node], patience: float) -> None:
+    async def _gather_facts(self, context: MachineContext, nodes: Sequence[Node], ask: Ask) -> None:
         """Do nothing, as the fake hypervisor's machines do not answer."""
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from typing import Any
 
 from core.cluster.daemons.hardening import root_only
@@ -25,6 +25,9 @@ _ETCDCTL = (
     "--dial-timeout=3s --command-timeout={seconds}s "
 )
 LOCAL = "https://127.0.0.1:2379"
+
+_SHORT, _MOMENT = 3, 0.5
+"""Seconds for a member's answer about itself, so that a dead one does not delay the others' for long."""
 
 _TUNING = (
     "# A member whose data was damaged, as by a power cut, must not serve it.",
@@ -97,18 +100,21 @@ async def etcdctl(connection: Connection, arguments: str, *, endpoints: str = LO
     return completed.stdout
 
 
-async def list_members(connection: Connection) -> tuple[Member, ...]:
-    """The members and their health, as seen by one voter.
+async def list_members(connection: Connection, doubted: Collection[str] = ()) -> tuple[Member, ...]:
+    """The members and their health, as seen by one voter; those with `doubted` names get only a moment.
 
     Raises:
         Transient: etcd does not answer there, or has no quorum.
     """
     entries = await _fetch_members(connection)
-    urls = _voting_urls(entries)
-    healthy, states = await asyncio.gather(
-        _healthy_endpoints(connection, urls), _query_endpoints(connection, urls, "status")
+    urls = _voting_urls([entry for entry in entries if entry.get("name") not in doubted])
+    doubted_urls = [url for url in _voting_urls(entries) if url not in urls]
+    healthy, recovered, states = await asyncio.gather(
+        _healthy_endpoints(connection, urls),
+        _healthy_endpoints(connection, doubted_urls, _MOMENT),
+        _query_endpoints(connection, urls, "status"),
     )
-    return tuple(_parse_member(entry, healthy, states) for entry in entries)
+    return tuple(_parse_member(entry, healthy | recovered, states) for entry in entries)
 
 
 async def find_member_at(connection: Connection, peer: str) -> Member | None:
@@ -131,16 +137,18 @@ def _voting_urls(entries: Sequence[dict[str, Any]]) -> list[str]:
     return [url for entry in entries for url in entry.get("clientURLs", [])[:1] if not entry.get("isLearner")]
 
 
-async def _healthy_endpoints(connection: Connection, urls: Sequence[str]) -> set[str]:
-    return {entry["endpoint"] for entry in await _query_endpoints(connection, urls, "health") if entry.get("health")}
+async def _healthy_endpoints(connection: Connection, urls: Sequence[str], seconds: float = _SHORT) -> set[str]:
+    answers = await _query_endpoints(connection, urls, "health", seconds)
+    return {entry["endpoint"] for entry in answers if entry.get("health")}
 
 
-async def _query_endpoints(connection: Connection, urls: Sequence[str], subcommand: str) -> list[dict[str, Any]]:
+async def _query_endpoints(
+    connection: Connection, urls: Sequence[str], subcommand: str, seconds: float = _SHORT
+) -> list[dict[str, Any]]:
     """The answers of `etcdctl endpoint health` or `status`; endpoints that do not answer are left out."""
     if not urls:
         return []
-    # A short timeout, so that one dead endpoint does not delay the other answers for long.
-    command = f"{_ETCDCTL.format(endpoints=','.join(urls), seconds=3)}endpoint {subcommand} -w json"
+    command = f"{_ETCDCTL.format(endpoints=','.join(urls), seconds=seconds)}endpoint {subcommand} -w json"
     return _json_list((await connection.run(command, check=False, timeout=25)).stdout)
 
 

@@ -27,8 +27,11 @@ class PublishingStatus:
     api_lost: bool = False
 
 
-def read_publishing_status(haproxy: str, status: bytes | None) -> PublishingStatus:
-    """A gateway's state, from HAProxy's unit state and the agent's status file (None if it is missing)."""
+def read_publishing_status(haproxy: str, status: bytes | None, ailment: str = "") -> PublishingStatus:
+    """A gateway's state, from HAProxy's unit state and the agent's status file (None if it is missing).
+
+    The file of an agent with an `ailment` only says what was served once.
+    """
     if haproxy not in RUNNING:
         return PublishingStatus(problem=f"haproxy is {haproxy}")
     if status is None:
@@ -42,6 +45,10 @@ def read_publishing_status(haproxy: str, status: bytes | None) -> PublishingStat
     )
     count = len(rows) - len(unpublished)
     served = f"{count} published port{'' if count == 1 else 's'}"
+    if ailment:
+        return PublishingStatus(
+            f"{served} (last known state)", f"its agent is {ailment}, so HAProxy learns of no change"
+        )
     if not report["api"]["connected"]:
         error = report["api"].get("error", "")
         served += " (last known state)"

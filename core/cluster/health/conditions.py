@@ -10,8 +10,7 @@ from functools import partial
 from typing import Any, cast
 
 from core.api.status import ConditionStatus, EtcdStatus, MemberStatus, NodeStatus, Truth
-from core.cluster.context import ClusterContext
-from core.cluster.daemons.dns import query_dns
+from core.cluster.context import ETCD, ClusterContext
 from core.cluster.daemons.etcd import list_members
 from core.cluster.daemons.gateway import STATUS
 from core.cluster.daemons.gateway_status import PublishingStatus, read_publishing_status
@@ -19,6 +18,8 @@ from core.cluster.etcd.maintenance import Alarm, describe_alarm, list_alarms
 from core.cluster.etcd.quorum_recovery import describe_lost_quorum, lost_voters
 from core.cluster.etcd.slow_members import wait_for_slow_members
 from core.cluster.health.certificate_expiry import certificates_condition, first_to_expire, observe_certificates
+from core.cluster.health.cluster_dns import dns_condition
+from core.cluster.health.daemons import GATEWAY_AGENT
 from core.cluster.health.node_status import node_status, pressure_warnings
 from core.cluster.networks import network_of
 from core.cluster.spec.key_rotation import unfinished_rotations
@@ -81,12 +82,12 @@ async def observe_cluster(context: ClusterContext, *, deploying: bool = False) -
     checks, seconds = (_DEPLOYMENT_CHECKS, DEPLOYMENT_CHECK_TIMEOUT) if deploying else (_CHECKS, CHECK_TIMEOUT)
     results = await _run_checks(context, checks, seconds)
     nodes, etcd, network, dns, gateways, certificates, volumes, *optional_checks = results
-    dns_condition = [dns[0]] if context.blueprint.cluster.dns else []
+    with_dns = [dns[0]] if context.blueprint.cluster.dns else []
     conditions = [
         nodes[0],
         etcd[0],
         network[0],
-        *dns_condition,
+        *with_dns,
         gateways[0],
         certificates[0],
         *([volumes[0]] if volumes[1] else []),
@@ -191,9 +192,11 @@ def _declared_nodes(context: ClusterContext) -> tuple[NodeStatus, ...]:
 
 
 async def _check_etcd(context: ClusterContext, *, patient: bool = False) -> CheckResult:
+    machines = (node.name for node in context.blueprint.layout.nodes)
+    query = partial(_members_and_alarms, [name for name in machines if context.is_out(name, ETCD)])
     try:
         async with asyncio.timeout(CHECK_TIMEOUT - 1):
-            members, alarms = await context.ask_voter(_members_and_alarms)
+            members, alarms = await context.ask_voter(query)
     except (Trouble, TimeoutError) as error:
         if lost := await lost_voters(context):
             message = await describe_lost_quorum(context, lost)
@@ -201,7 +204,7 @@ async def _check_etcd(context: ClusterContext, *, patient: bool = False) -> Chec
         if isinstance(error, Trouble):
             raise
         # The voters are only slow; they get the rest of the check's time.
-        members, alarms = await context.ask_voter(_members_and_alarms)
+        members, alarms = await context.ask_voter(query)
     if patient and not alarms:
         members = await wait_for_slow_members(context, members)
     statuses = tuple(MemberStatus(member.name, member.learner, member.healthy) for member in members)
@@ -214,8 +217,8 @@ async def _check_etcd(context: ClusterContext, *, patient: bool = False) -> Chec
     return _etcd_condition(members, set(context.blueprint.voters)), statuses
 
 
-async def _members_and_alarms(voter: Connection) -> tuple[Sequence[Member], Sequence[Alarm]]:
-    return await asyncio.gather(list_members(voter), list_alarms(voter))
+async def _members_and_alarms(doubted: Sequence[str], voter: Connection) -> tuple[Sequence[Member], Sequence[Alarm]]:
+    return await asyncio.gather(list_members(voter, doubted), list_alarms(voter))
 
 
 def _etcd_condition(members: Sequence[Member], desired: set[str]) -> ConditionStatus:
@@ -248,15 +251,9 @@ async def _unit_state(context: ClusterContext, node: Node, unit: str) -> str:
 
 
 async def _check_dns(context: ClusterContext) -> CheckResult:
-    name = f"kubernetes.default.svc.{context.blueprint.cluster.dns_domain}"
-    started = time.monotonic()
-    address = context.blueprint.dns_service_address
-    answers = await context.ask_voter(lambda voter: query_dns(voter, address, name))
-    expected = context.blueprint.api_service_address
-    if expected in answers:
-        took = (time.monotonic() - started) * 1000
-        return ConditionStatus("DnsReady", "True", "Answers", f"{name} answers in {took:.0f} ms"), None
-    return ConditionStatus("DnsReady", "False", "WrongAnswer", f"{name}: {', '.join(answers) or 'no answer'}"), None
+    if not context.blueprint.cluster.dns:
+        return ConditionStatus("DnsReady", "True", "NotDeclared"), None
+    return await dns_condition(context), None
 
 
 async def _check_gateways(context: ClusterContext) -> CheckResult:
@@ -283,8 +280,8 @@ async def _check_gateways(context: ClusterContext) -> CheckResult:
 async def read_gateway(context: ClusterContext, node: Node) -> PublishingStatus:
     """What a gateway serves."""
     connection = await context.connect(node)
-    state = await _unit_state(context, node, "haproxy.service")
-    return read_publishing_status(state, await connection.read(STATUS))
+    state, report = await asyncio.gather(_unit_state(context, node, "haproxy.service"), connection.read(STATUS))
+    return read_publishing_status(state, report, context.ailment(node.name, GATEWAY_AGENT) or "")
 
 
 async def _check_certificates(context: ClusterContext) -> CheckResult:

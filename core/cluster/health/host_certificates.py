@@ -9,6 +9,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from datetime import datetime
 
+from core.api.health import HOST_CERTIFICATES_VALID
 from core.api.status import ConditionStatus
 from core.cluster.agent.gondolier_acme.schedule import Status, statuses_in
 from core.cluster.agent.gondolier_acme.settings import CONFIG_MAP, LEASE, NAME, PORT
@@ -20,7 +21,7 @@ from core.support.cleaning import clean_line
 from core.support.errors import Trouble, Unknown
 from core.support.redact import redact
 
-TYPE = "HostCertificatesValid"
+TYPE = HOST_CERTIFICATES_VALID
 
 _SILENCE = 600
 """The seconds without a lease renewal after which no agent counts as running.
@@ -40,7 +41,7 @@ class Finding:
 
 async def host_certificate_conditions(context: ClusterContext) -> tuple[ConditionStatus, ...]:
     """The condition `HostCertificatesValid`, or nothing for a cluster without `acme`."""
-    if (acme := context.blueprint.cluster.acme) is None:
+    if (acme := context.blueprint.cluster.acme) is None or not context.api_exists:
         return ()
     try:
         async with asyncio.timeout(CHECK_TIMEOUT):
@@ -72,6 +73,8 @@ def hosts_condition(findings: Mapping[str, Finding], environment: str, *, is_run
     if not is_running:
         problems.insert(0, ("NoAgent", f"no control plane runs {NAME}; `gondolier deploy {environment}` starts it"))
     if problems:
+        # Browsers refuse an expired certificate, so that decides the health.
+        problems.sort(key=lambda problem: problem[0] != "Expired")
         return ConditionStatus(TYPE, "False", problems[0][0], "; ".join(text for _, text in problems))
     shown = [*ordered[:1], *(finding for finding in ordered[1:] if finding.status.state != "Issued")]
     return ConditionStatus(

@@ -171,6 +171,8 @@ def _network_problem(node: str, tunnels: Mapping[str, str], network: NodeNetwork
 
 
 async def _node_network(context: ClusterContext, node: Node) -> NodeNetwork:
+    if context.ailment(node.name, _UNIT) == "hung":
+        return NodeNetwork("calico-node hangs")
     try:
         return await observe_network(await context.connect(node))
     except Trouble as trouble:

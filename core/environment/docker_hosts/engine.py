@@ -10,7 +10,8 @@ from core.cluster.daemons.docker_engine import engine_state
 from core.engine.step import Step
 from core.environment.host_context import HostContext
 from core.machines.state import DesiredState, Directory, File, Unit
-from core.model.machine_settings import MachineSettings
+from core.machines.vitals import Daemon
+from core.model.machine_settings import CONTAINERD, MachineSettings
 from core.model.phases import Phase
 from core.model.schema.docker_host import DockerStandaloneHost
 from core.providers.base import MachineSpec
@@ -20,6 +21,8 @@ from core.providers.provisioning import create_step, ssh_step
 from core.providers.settings_step import settings_steps
 from core.support.errors import Refusal
 from core.workloads.docker import agent
+
+DOCKER = "docker.service"
 
 _ENGINE = "docker.io"
 
@@ -75,6 +78,13 @@ def _liveness_step(context: HostContext) -> Step:
 def has_liveness(host: DockerStandaloneHost) -> bool:
     """Whether any container of the host has a liveness probe."""
     return any(application.liveness for application in host.applications)
+
+
+def host_daemons(host: DockerStandaloneHost) -> list[Daemon]:
+    """The daemons that a host has to run."""
+    liveness = ["gondolier-liveness.service"] if has_liveness(host) else []
+    # Without a unit for containerd, the engine starts one itself.
+    return [Daemon(CONTAINERD, is_optional=True), *map(Daemon, (DOCKER, *liveness, *MachineSettings.of(host).units))]
 
 
 def liveness_state() -> DesiredState:

@@ -17,12 +17,13 @@ from core.api.status import (
     Truth,
 )
 from core.cluster.daemons.docker_engine import cgroup_parent, smaller_mtu
+from core.cluster.health.conditions import CHECK_TIMEOUT
 from core.engine.step import Step
 from core.environment.applications.endpoints import record_endpoints
 from core.environment.applications.variables import value_sources
 from core.environment.cloud_network import ports_steps, published_ports
 from core.environment.context import EnvironmentContext
-from core.environment.docker_hosts.engine import machine_steps
+from core.environment.docker_hosts.engine import DOCKER, machine_steps
 from core.environment.docker_hosts.volumes import host_volume_steps
 from core.environment.host_context import HostContext
 from core.environment.lost_volumes import lost_volumes_condition
@@ -31,7 +32,7 @@ from core.model.schema.container import ClaimVolume
 from core.model.schema.docker_host import DockerStandaloneHost
 from core.model.schema.scope import Scope
 from core.providers.machine_context import Node
-from core.support.errors import Trouble
+from core.support.errors import Trouble, Unreachable
 from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.engine import Container, open_engine
 from core.workloads.docker.labels import APPLICATION, Owner
@@ -80,9 +81,7 @@ async def probe_host(context: HostContext) -> ComponentStatus:
         missing = ConditionStatus("Ready", "False", "NotDeployed", _describe_absence(context))
         return replace(host_status(host, (missing,)), applications=_applications(host, ()))
     try:
-        async with open_engine(await context.connect(node)) as engine:
-            containers = await engine.containers(Owner(context.environment, host.name))
-            restarts = await asyncio.gather(*(engine.restarts(container.name) for container in containers))
+        containers, restarts = await _containers(context)
     except Trouble as trouble:
         unknown = ConditionStatus("EngineReady", "Unknown", "CannotLook", str(trouble))
         status = host_status(host, (_summary((unknown,)), unknown), (_node_status(context, node, str(trouble)),))
@@ -96,6 +95,20 @@ async def probe_host(context: HostContext) -> ComponentStatus:
     machine = replace(_node_status(context, node), impact=_impact(context))
     status = host_status(host, (_summary(conditions), *conditions), (machine,), instances)
     return replace(status, applications=_applications(host, containers))
+
+
+async def _containers(context: HostContext) -> tuple[list[Container], list[int]]:
+    """The host's containers with their restarts. A stopped engine is not asked, because its socket would start it."""
+    name = context.node.name
+    if ailment := context.ailment(name, DOCKER):
+        raise Unreachable(f"the Docker engine is {ailment}", where=name)
+    try:
+        async with asyncio.timeout(CHECK_TIMEOUT), open_engine(await context.connect(context.node)) as engine:
+            containers = await engine.containers(Owner(context.environment, context.host.name))
+            return containers, await asyncio.gather(*(engine.restarts(container.name) for container in containers))
+    except TimeoutError:
+        what = f"the Docker engine gave no answer within {CHECK_TIMEOUT:.0f} s"
+        raise Unreachable(what, where=name, fix="run `systemctl restart docker` there") from None
 
 
 def _describe_absence(context: HostContext) -> str:

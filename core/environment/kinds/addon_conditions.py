@@ -16,6 +16,8 @@ TYPE = "AddonsReady"
 
 async def addon_conditions(context: ClusterContext) -> tuple[ConditionStatus, ...]:
     """The condition `AddonsReady` while an add-on fails or cannot be checked; otherwise none."""
+    if not context.api_exists:
+        return ()
     try:
         async with asyncio.timeout(CHECK_TIMEOUT):
             problems = await failing_addons(await context.api())

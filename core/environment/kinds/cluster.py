@@ -3,22 +3,28 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from core.api.health import NO_PRESSURE
 from core.api.status import ApplicationStatus, ComponentStatus, ConditionStatus, PoolStatus
 from core.cluster.context import ETCD_STARTED, ClusterContext
+from core.cluster.daemons.kubelet import kubelet_configuration
 from core.cluster.etcd.quorum_recovery import refuse_lost_quorum
 from core.cluster.health.conditions import CHECK_TIMEOUT, api_unavailable, observe_cluster
+from core.cluster.health.disks import disk_problem
 from core.cluster.health.emergency_access import emergency_notices
 from core.cluster.health.host_certificates import host_certificate_conditions
 from core.cluster.health.impact import impact_of
+from core.cluster.health.machines import answer_conditions, daemon_conditions, disk_conditions
+from core.cluster.health.node_status import pressure_warnings
 from core.cluster.health.topology import INGRESS, has_ingress_class, read_topology
 from core.engine.step import Step
 from core.environment.context import EnvironmentContext
 from core.environment.kinds.addon_conditions import addon_conditions
-from core.environment.kinds.probing import with_reboots
+from core.environment.kinds.probing import with_causes, with_reboots
 from core.environment.restricted_deployment import Restriction
+from core.machines.vitals import Disk
 from core.model.schema.cluster import KubernetesCluster
 from core.support.errors import Refusal, Trouble, Unknown
 from core.workloads.pods.context import WorkloadContext
@@ -43,7 +49,22 @@ class ClusterKind:
         cluster = context.clusters[component.name]
         status = await with_reboots(context, cluster, cluster.blueprint.layout.nodes, _probe_cluster(cluster))
         nodes = tuple(replace(node, answers=node.name in context.facts) for node in status.nodes)
-        return replace(status, conditions=(*status.conditions, *emergency_notices(cluster)), nodes=nodes)
+        status = replace(status, conditions=(*status.conditions, *emergency_notices(cluster)), nodes=nodes)
+        return with_causes(status, tuple(_machine_conditions(cluster, status)))
+
+
+def _machine_conditions(context: ClusterContext, status: ComponentStatus) -> Iterator[ConditionStatus]:
+    blueprint = context.blueprint
+
+    def problem(name: str, disk: Disk) -> str:
+        node = blueprint.layout.node(name)
+        return disk_problem(disk, kubelet_configuration(blueprint, node, blueprint.quirks_of(node)))
+
+    yield from answer_conditions(context, blueprint.layout.nodes, is_seen=bool(status.nodes) and status.seen is None)
+    yield from daemon_conditions(context.vitals, context.environment)
+    yield from disk_conditions(context.vitals, problem)
+    if pressures := pressure_warnings(status.nodes):
+        yield ConditionStatus(NO_PRESSURE, "False", "Evicting", "; ".join(pressures))
 
 
 async def _with_recovery_advice(context: ClusterContext, missing: ConditionStatus) -> ConditionStatus:
@@ -64,9 +85,10 @@ async def _probe_cluster(context: ClusterContext) -> ComponentStatus:
     unavailable = api_unavailable(context, "the cluster's control plane does not exist")
     if unavailable is not None and unavailable.status == "False":
         return _cluster_status(cluster, (await _with_recovery_advice(context, unavailable),))
-    observed = await observe_cluster(context)
-    conditions = (*observed.conditions, *(await addon_conditions(context) if observed.seen else ()))
-    conditions += await host_certificate_conditions(context) if observed.seen else ()
+    observed, addons, hosts = await asyncio.gather(
+        observe_cluster(context), addon_conditions(context), host_certificate_conditions(context)
+    )
+    conditions = (*observed.conditions, *((*addons, *hosts) if observed.seen else ()))
     status = _cluster_status(cluster, conditions, context.installed_version("kubernetes"))
     seen = None if observed.seen else 0.0
     status = replace(

@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from core.api.status import ComponentStatus, ConditionStatus
+from core.cluster.health.disks import disk_problem
+from core.cluster.health.machines import answer_conditions, daemon_conditions, disk_conditions
 from core.engine.step import Change, Step
 from core.environment.applications.variables import VariableChanges
 from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts.steps import all_host_steps, host_status, probe_host
-from core.environment.kinds.probing import with_reboots
+from core.environment.kinds.probing import with_causes, with_reboots
 from core.environment.restricted_deployment import Restriction
 from core.model.phases import Phase
 from core.model.schema.docker_host import DockerStandaloneHost
@@ -56,4 +58,7 @@ class DockerHostKind:
 
     async def probe(self, context: EnvironmentContext, component: DockerStandaloneHost) -> ComponentStatus:
         host = context.hosts[component.name]
-        return await with_reboots(context, host, [host.node], probe_host(host))
+        status = await with_reboots(context, host, [host.node], probe_host(host))
+        answers = answer_conditions(host, [host.node], is_seen=False) if host.exists(host.node) else ()
+        disks = disk_conditions(host.vitals, lambda _, disk: disk_problem(disk))
+        return with_causes(status, (*answers, *daemon_conditions(host.vitals, context.name), *disks))

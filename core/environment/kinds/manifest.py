@@ -18,6 +18,7 @@ from core.workloads.manifests.live import find_live
 from core.workloads.manifests.objects import DesiredObject, desired_objects, differs
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import labels_of
+from core.workloads.releases.jobs import job_conditions
 from core.workloads.releases.readiness import applications_of, unready
 from core.workloads.tenant import OwnershipCheck, Tenant
 
@@ -65,7 +66,9 @@ async def _observed(tenant: Tenant, component: KubernetesManifest, cluster: Clus
     rollouts = unready({name: live_object for name, live_object in live.items() if name not in problems})
     condition = _condition(len(desired), list(problems.values()), list(rollouts.values()))
     status = manifest_status(component, condition, len(desired) - len(problems) - len(rollouts))
-    return replace(status, applications=applications_of((declared.name for declared in desired), live))
+    jobs = await job_conditions(cluster, {name: found for name, found in live.items() if is_owned(labels_of(found))})
+    applications = applications_of((declared.name for declared in desired), live)
+    return replace(status, conditions=(condition, *jobs), applications=applications)
 
 
 def _problem(declared: DesiredObject, live: Object | None, is_owned: OwnershipCheck) -> str:

@@ -6,8 +6,9 @@ import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
 
+from core.api.health import own_conditions
 from core.api.status import ComponentStatus, ConditionStatus
-from core.cluster.health.conditions import api_unavailable
+from core.cluster.health.conditions import api_unavailable, ready_condition
 from core.cluster.health.reboots import observe_reboots
 from core.environment.context import EnvironmentContext
 from core.kube.client.api import Cluster
@@ -48,3 +49,13 @@ async def with_reboots(
     answering = [node for node in nodes if node.name in context.facts]
     status, notices = await asyncio.gather(probe, observe_reboots(owner, answering))
     return replace(status, conditions=(*status.conditions, *notices))
+
+
+def with_causes(status: ComponentStatus, causes: Sequence[ConditionStatus]) -> ComponentStatus:
+    """The status with these conditions before its others, which they may explain; `Ready` stays the first."""
+    if not causes:
+        return status
+    ready, *others = status.conditions
+    is_summary = ready not in own_conditions(status)
+    first = ready_condition([*causes, *others]) if is_summary else ready
+    return replace(status, conditions=(first, *causes, *others))

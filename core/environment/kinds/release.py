@@ -17,6 +17,7 @@ from core.model.schema.release import HelmRelease
 from core.workloads.manifests.live import find_live
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.releases.installed import DESCRIPTION, Installed, find_installed, release_ref
+from core.workloads.releases.jobs import job_conditions
 from core.workloads.releases.readiness import applications_of, unready, workloads_of
 from core.workloads.tenant import Tenant
 
@@ -59,10 +60,13 @@ async def _observed(tenant: Tenant, release: HelmRelease, cluster: Cluster) -> C
     if installed is None or not installed.is_owned(tenant):
         message = f"{name} is somebody else's" if installed else f"{name} is not installed"
         return release_status(release, ConditionStatus("Ready", "False", "NotInstalled", message))
-    live, workloads = await find_live(cluster, installed.lasting), workloads_of(installed)
+    jobs = (part for part in installed.objects if part.built_in == "Job")
+    live, workloads = await find_live(cluster, (*installed.lasting, *jobs)), workloads_of(installed)
     problems = {part: f"{part} is missing" for part in installed.lasting if part not in live} | unready(live)
+    condition = _condition(installed, list(problems.values()))
     return replace(
-        release_status(release, _condition(installed, list(problems.values()))),
+        release_status(release, condition),
+        conditions=(condition, *await job_conditions(cluster, live)),
         version=installed.current.chart.metadata.version,
         replicas=len(workloads),
         ready_replicas=sum(workload not in problems for workload in workloads),

@@ -7,9 +7,9 @@ from contextlib import suppress
 from dataclasses import replace
 from datetime import UTC, datetime
 
-from core.api.health import REACHABLE, verdict_of
+from core.api.health import HOST_CERTIFICATES_VALID, REACHABLE, SELF_EXPLAINING, verdict_of
 from core.api.objects import ClusterRef, Target
-from core.api.status import PODS_CONNECTED, SERVED, ComponentStatus, EnvironmentStatus
+from core.api.status import PODS_CONNECTED, SERVED, ComponentStatus, ConditionStatus, EnvironmentStatus
 from core.environment.context import EnvironmentContext
 from core.kube.diagnosis.explaining import explain
 from core.kube.tables.kinds import NODE, known_kind
@@ -22,9 +22,7 @@ _SECONDS = 5.0
 async def with_diagnosis(context: EnvironmentContext, status: EnvironmentStatus) -> EnvironmentStatus:
     """The status with a diagnosis as its cause. If the diagnosis fails or finds nothing, the status is unchanged."""
     verdict = verdict_of(status)
-    if verdict.condition is not None and verdict.condition.type in (SERVED, PODS_CONNECTED):
-        return status
-    component = verdict.component
+    component = None if verdict.condition and _is_cause(verdict.condition) else verdict.component
     target = _target(status.environment, component) if component and status.health != "unknown" else None
     if target is not None:
         with suppress(Trouble, OSError, TimeoutError, Unknown):
@@ -32,6 +30,12 @@ async def with_diagnosis(context: EnvironmentContext, status: EnvironmentStatus)
                 diagnosis = await explain(await context.api(target.cluster.cluster)(), target, datetime.now(UTC))
             return replace(status, cause=redact(diagnosis.reason)) if diagnosis.findings else status
     return status
+
+
+def _is_cause(condition: ConditionStatus) -> bool:
+    """Whether the condition says more than the diagnosis of a node or a workload would."""
+    types = (*SELF_EXPLAINING, HOST_CERTIFICATES_VALID, SERVED, PODS_CONNECTED)
+    return condition.type in types or condition.reason == "NoReplica"
 
 
 def _target(environment: str, component: ComponentStatus) -> Target | None:

@@ -12,6 +12,7 @@ from core.environment.backups.freshness import backup_conditions
 from core.environment.context import EnvironmentContext
 from core.environment.kinds import KINDS
 from core.environment.kinds.probing import PROBE_TIMEOUT
+from core.environment.status.roll_call import call_roll
 from core.model.environment import Environment
 from core.model.schema.components import Component
 from core.store.environments import EnvironmentRecord
@@ -63,7 +64,7 @@ async def _observed(context: EnvironmentContext, record: EnvironmentRecord) -> E
         await context.existing.log_in()
     try:
         async with asyncio.timeout(PROBE_TIMEOUT * 2):
-            await context.observe(PROBE_TIMEOUT)
+            await call_roll(context)
     except (Trouble, OSError, TimeoutError) as trouble:
         unknown = ConditionStatus("Ready", "Unknown", "CannotLook", "its provider cannot list its machines")
         unseen = tuple(

@@ -15,8 +15,8 @@ from core.support.errors import Trouble, Unknown
 DEBOUNCE = 0.3
 """Seconds to collect changes before a status update."""
 
-MAX_INTERVAL = 30.0
-"""Seconds between updates without a change: machines and etcd send no events."""
+MAX_INTERVAL = 15.0
+"""Seconds between updates without a change: machines and etcd send no events, and a fault must show in 30."""
 
 RETRY_INTERVAL = 4.0
 """The same after a failed update, so that a recovery is seen quickly."""

@@ -35,6 +35,7 @@ from core.machines.ssh.forwards import Forwards
 from core.machines.ssh.login_shell import Chunks, prepend_script
 from core.machines.ssh.reading import decode_read, read_command
 from core.machines.ssh.shared import Shared, UploadQueue
+from core.machines.ssh.signs import Signs
 from core.machines.state import DesiredState, File
 from core.support.backoff import Backoff
 from core.support.deadlines import Deadline, Measure, moved, watching
@@ -84,6 +85,7 @@ class Connection:
         self.fact_requests: BatchedRequests[DesiredState | None, GatheredFacts] | None = None
         self.checksums = ChecksumCache()
         self.has_run = False
+        self.signs: Signs = Signs(jump.signs if jump else None)
         self.downloads = UploadQueue()
         self._jump = jump
         self._pool = pool
@@ -230,6 +232,10 @@ class Connection:
             raise Trouble(f"there is no connection to {name}", where=self.name)
         return await self._pool.get(name)
 
+    def spare(self) -> Connection | None:
+        """Another connection beside an open one, which the caller closes; None if this one is not open."""
+        return Connection(self.access, self._jump, self._pool) if self._link and not self._link.is_closed() else None
+
     def for_uploads(self) -> Connection:
         """A second connection, so that commands do not queue behind megabytes on a slow line."""
         if self._second is None:
@@ -298,15 +304,15 @@ class Connection:
             what = f"{last_error.what} (waited {deadline:.0f} s)"
             raise type(last_error)(what, where=last_error.where, fix=last_error.fix) from last_error
 
-    async def close(self) -> None:
-        """Close the connection and everything forwarded over it."""
+    async def close(self, timeout: float = _CLOSE_TIMEOUT) -> None:
+        """Close the connection and everything forwarded over it; after `timeout` seconds without waiting for more."""
         if self._second is not None:
             await self._second.close()
         link, self._link = self._link, None
         if link is not None:
             link.close()
             try:
-                async with asyncio.timeout(_CLOSE_TIMEOUT):
+                async with asyncio.timeout(timeout):
                     await link.wait_closed()
             except TimeoutError:
                 link.abort()
@@ -325,6 +331,7 @@ class Connection:
         for _ in range(_SESSION_ATTEMPTS):
             link = await self._session()
             if process := await transport.start_command(link, line):
+                self.signs.hear()
                 return process
             if not link.is_closed():
                 await backoff.wait()
@@ -335,8 +342,8 @@ class Connection:
     async def _session(self, connect_timeout: float = CONNECT_TIMEOUT) -> SSHClientConnection:
         async with self._connecting:
             if self._link is None or self._link.is_closed():
-                tunnel = await self._jump._session() if self._jump else None
-                async with self.shared.handshakes:
+                tunnel = await self.signs.after(self._jump._session()) if self._jump else None
+                async with self.signs.turn_at(self.shared.handshakes):
                     former, self._link = self._link, await self._dial(tunnel, connect_timeout)
                 # Only the first login is progress: a connection may be lost again and again.
                 if former is None:
@@ -349,7 +356,7 @@ class Connection:
 
         self._raise_recent_refusal()
         try:
-            return await transport.dial(self.access, tunnel, connect_timeout)
+            return await transport.dial(self.access, tunnel, connect_timeout, self.signs.hear)
         except LoginRefused as refused:
             self._refused = time.monotonic(), refused
             raise

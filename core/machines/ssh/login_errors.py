@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from socket import gaierror
 
 from core.machines.ssh.access import Access
@@ -26,8 +27,12 @@ class LoginObserver(asyncssh.SSHClient):
     presented_key: asyncssh.SSHKey | None = None
     link: asyncssh.SSHClientConnection | None = None
 
+    def __init__(self, on_contact: Callable[[], None] = lambda: None) -> None:
+        self._on_contact = on_contact
+
     def connection_made(self, conn: asyncssh.SSHClientConnection) -> None:
         self.link = conn
+        self._on_contact()
 
     def validate_host_public_key(self, host: str, addr: str, port: int, key: asyncssh.SSHKey) -> bool:
         self.presented_key = key

@@ -55,9 +55,12 @@ _CIPHERS = "^aes128-gcm@openssh.com"
 
 
 async def dial(
-    access: Access, tunnel: asyncssh.SSHClientConnection | None, connect_timeout: float
+    access: Access,
+    tunnel: asyncssh.SSHClientConnection | None,
+    connect_timeout: float,
+    on_contact: Callable[[], None] = lambda: None,
 ) -> asyncssh.SSHClientConnection:
-    """Log in to a machine.
+    """Log in to a machine; `on_contact` is called when it has taken the connection.
 
     Raises:
         WrongHostKey: the machine presented another key than the pinned one.
@@ -66,13 +69,17 @@ async def dial(
         Unreachable: the machine does not respond.
     """
     async with login_keys(access) as keys:
-        return await _dial(access, keys, tunnel, connect_timeout)
+        return await _dial(access, keys, tunnel, connect_timeout, LoginObserver(on_contact))
 
 
 async def _dial(
-    access: Access, keys: Sequence[LoginKey], tunnel: asyncssh.SSHClientConnection | None, connect_timeout: float
+    access: Access,
+    keys: Sequence[LoginKey],
+    tunnel: asyncssh.SSHClientConnection | None,
+    connect_timeout: float,
+    observer: LoginObserver,
 ) -> asyncssh.SSHClientConnection:
-    pinned, observer = _public_key(access), LoginObserver()
+    pinned = _public_key(access)
     # asyncssh takes () from ~/.ssh/config or from ssh's defaults, and None disables both.
     default = () if access.ssh_config else None
     try:

@@ -18,7 +18,7 @@ from core.cluster.plan import steps
 from core.environment.access.cleanup import _SCRIPT as RETIRE
 from core.environment.docker_hosts import engine as docker_host
 from core.environment.visits import asking, firewall, pod_network
-from core.machines import kernel
+from core.machines import kernel, vitals
 from core.machines.scripts import script
 from core.machines.ssh.connection import _STREAM, Connection
 from core.simulator.machine.machine import Machine
@@ -47,6 +47,7 @@ COMMANDS = {
     "set settings": (kernel._SET, "net/ipv4/ip_forward 1\n"),
     "load modules": (kernel._LOAD, "overlay\n"),
     "unload a module": ("PATH=/usr/sbin:/sbin rmmod dm_crypt", ""),
+    "vitals": (vitals._SCRIPT, "unit ssh.service\ndisk /\nage /etc/os-release\n"),
     "retire": ("sh -s", RETIRE),
     "rescue": ("sh -s /tmp/rescued", quorum_recovery._SCRIPT),
     "install": (f"setsid --wait sh -c {shlex.quote(script('packages.sh'))} packages 180", "socat"),
@@ -130,7 +131,9 @@ def test_the_list_of_commands_is_complete() -> None:
         "machines/packages.py": 1,
         "machines/settings/applying.py": 2,
         "machines/transfer/fetching.py": 2,
+        "machines/ssh/silence.py": 1,
         "machines/unit_actions.py": 2,
+        "machines/vitals.py": 1,
         # Simulated clusters have neither an ACME authority nor an ingress controller.
         "cluster/plan/host_certificates.py": 1,
         # Simulated machines have no bundles.

@@ -18,6 +18,8 @@ from core.api.status import (
     NodeStatus,
 )
 from core.cli.environments.status_lines import status_lines
+from core.cluster.agent.gondolier_acme.schedule import Status
+from core.cluster.health.host_certificates import hosts_condition, judge
 
 WORKERS = tuple(NodeStatus(name, "worker", True, "") for name in ("kube-2", "kube-3"))
 GATEWAY = NodeStatus("gateway-1", "gateway", True, "")
@@ -77,3 +79,21 @@ def test_an_application_behind_a_lost_gateway_is_not_reachable() -> None:
 
 def test_what_is_not_deployed_is_not_well() -> None:
     assert with_health(EnvironmentStatus("site", "pending", "inventory", False, deployed=False)).health == "unknown"
+
+
+def test_an_alarm_names_the_outage_and_not_a_replica_that_is_leaving() -> None:
+    leaving = ConditionStatus("Ready", "False", "ReplicasNotReady", "2 of 2 replicas are ready; web-1: Terminating")
+    cause = status(NO_GATEWAY, replace(web("kube-2", "kube-3"), conditions=(leaving,))).cause
+    assert cause == "web: its pods run, but no gateway is working (gateway-1)"
+
+
+def test_an_expired_host_certificate_is_an_outage_whatever_else_is_wrong_with_the_names() -> None:
+    states = {"new.example.org": Status("a"), "old.example.org": replace(Status("a"), starts=1, ends=2)}
+    findings = {host: judge(host, state, (), now=3) for host, state in states.items()}
+    expired = status(replace(ALPHA, conditions=(hosts_condition(findings, "site", is_running=False),)))
+    assert expired.health == "down" and expired.cause.startswith("alpha: old.example.org: the certificate expired on")
+
+
+def test_expired_certificates_of_the_cluster_stop_no_visitor() -> None:
+    expired = ConditionStatus("CertificatesValid", "False", "Expired", "certificate etcd expired")
+    assert status(replace(ALPHA, conditions=(expired,))).health == "degraded"

@@ -54,7 +54,7 @@ def test_unknown_conditions_are_probed_soon_and_failing_ones_with_backoff() -> N
     assert [next_wait(fails, fails, wait) for wait in (0, RETRY_INTERVAL, 2 * RETRY_INTERVAL, MAX_INTERVAL)] == [
         RETRY_INTERVAL,
         2 * RETRY_INTERVAL,
-        4 * RETRY_INTERVAL,
+        MAX_INTERVAL,
         MAX_INTERVAL,
     ]
 
