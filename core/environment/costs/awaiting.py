@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from core.environment.costs.way import Port, Reply, Way, port_names
 
-OWED_SECONDS, CHANGED_SECONDS, OTHER_SECONDS = 180.0, 30.0, 10.0
+OWED_SECONDS, CHANGED_SECONDS, OTHER_SECONDS = 300.0, 30.0, 10.0
 """The patience with what answered before the run, with what the run has published or changed, and with the rest."""
 
 _IN_A_ROW = 3

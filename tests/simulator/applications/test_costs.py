@@ -71,7 +71,7 @@ async def test_the_costs_are_in_the_outcome_the_report_and_the_record(lab: Appli
     outcome = await lab.act("box", "reboot")
     assert opened(await lab.endpoint("box", "public"))[0] == 200
     costs = {cost.name: cost for cost in outcome.costs}
-    assert (costs.keys(), costs["web"].failed, costs["db"].failed) == (NAMES, 0, 0)
+    assert (set(costs), costs["web"].failed, costs["db"].failed) == (NAMES, 0, 0)
     latest = (await lab.backend.runs.list("lab"))[0]
     record = await lab.backend.runs.record("lab", latest.number)
     assert record.costs == outcome.costs
