@@ -24,6 +24,7 @@ class Awaited:
     from_here: bool = False
     streak: int = 0
     served_at: float | None = None
+    served_since: float = 0.0
     only_there: bool = False
     error: str = ""
 
@@ -35,6 +36,7 @@ class Awaited:
         """Take the replies that this computer and the machine have got in one round, as far as they have asked."""
         replies = [reply for reply in (there, here) if reply is not None]
         is_served = any(reply.served for reply in replies)
+        self.served_since = elapsed if is_served and not self.has_answered(elapsed) else self.served_since
         self.only_there = is_served and self.from_here and not (here and here.served)
         self.streak = self.streak + 1 if is_served and not self.only_there else 0
         self.served_at = elapsed if is_served else self.served_at
@@ -43,7 +45,8 @@ class Awaited:
     def is_pending(self, elapsed: float) -> bool:
         """What answers now and then, or cannot be asked, is not worth the whole wait."""
         is_silent = bool(self.error) and not self.has_answered(elapsed)
-        return not self.is_settled and elapsed < (self.patience if is_silent else min(self.patience, CHANGED_SECONDS))
+        end = self.patience if is_silent else self.served_since + min(self.patience, CHANGED_SECONDS)
+        return not self.is_settled and elapsed < end
 
     def has_answered(self, elapsed: float) -> bool:
         return self.is_settled or (self.served_at is not None and elapsed - self.served_at <= OTHER_SECONDS)
@@ -67,6 +70,10 @@ class Wait:
     @property
     def pending(self) -> list[Way]:
         return [way for way, awaited in self.ways.items() if awaited.is_pending(self.elapsed)]
+
+    @property
+    def settled(self) -> list[Way]:
+        return [way for way, awaited in self.ways.items() if awaited.is_settled]
 
     @property
     def unanswered(self) -> list[Way]:

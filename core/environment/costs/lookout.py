@@ -57,14 +57,18 @@ class Lookout:
                 self._deployed = expand_as_deployed(context.store, with_attachments(context.store, declared))
 
     async def former_ways(self) -> list[Way]:
-        """The ways of the deployed document, at the machines that have answered the run's first look."""
+        """The ways of the deployed document; none if no machine has answered the run."""
         if self._deployed is None or not self._context.facts:
             return []
         former = copy(self._context)
         if self._deployed is not former.environment:
             former.environment, former.stand_ins = self._deployed, {}
             former.load_components()
-        return [way for way in _ways(former, await find_routes(former)) if way.machine in former.facts]
+        return list(_ways(former, await find_routes(former)))
+
+    @property
+    def answering_machines(self) -> frozenset[str]:
+        return frozenset(self._context.facts)
 
     async def wanted_ways(self, known: Sequence[Way]) -> list[Way]:
         """The ways that the run's document has by now; those of charts are the `known` ones while their API is away."""

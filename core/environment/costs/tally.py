@@ -65,7 +65,7 @@ class Tally:
         self._failing.clear()
 
     def cost(self, name: str) -> Cost:
-        during = next((text for text, _ in self._failures.most_common(1)), "")
+        during = next((text for text, _ in self._failures.most_common() if text), "")
         away, slowest = round(self._away + self.absence, 1), round(self._slowest, 2)
         failed = self._failures.total()
         return Cost(name, self.route.component, self._requests, failed, away, slowest, during, not self.is_away)

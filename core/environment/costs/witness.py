@@ -5,8 +5,9 @@ from __future__ import annotations
 import asyncio
 import logging
 import time
-from collections.abc import AsyncIterator, Awaitable, Collection, Coroutine, Iterator, Sequence
+from collections.abc import AsyncIterator, Collection, Coroutine, Iterator, Sequence
 from contextlib import asynccontextmanager, contextmanager
+from contextvars import copy_context
 from typing import Any
 
 from core.engine.cost import summarized
@@ -16,7 +17,7 @@ from core.engine.witness import Show, Verdict
 from core.environment.context import EnvironmentContext
 from core.environment.costs import awaiting
 from core.environment.costs.activity import Activity, activity_of
-from core.environment.costs.awaiting import Awaited, Wait
+from core.environment.costs.awaiting import Awaited, Complaint, Wait
 from core.environment.costs.lookout import Lookout, Replies
 from core.environment.costs.sampling import TIMEOUT, Sampler
 from core.environment.costs.way import Port, Way
@@ -28,7 +29,8 @@ _REFRESH_SECONDS = 2.0
 _SHOW_SECONDS = 0.5
 _SETTLING_SECONDS = 1.0
 _PAUSE, _CHECKS_PER_SECOND = 0.05, 100
-_MOST_NAMES = 5
+_GRACE_SECONDS = 3.0
+_MOST_NAMED = 10
 
 _log = logging.getLogger(__name__)
 
@@ -66,7 +68,7 @@ class Visitors:
             with self._guarded():
                 await work
 
-        self._tasks.append(task := asyncio.create_task(guarded()))
+        self._tasks.append(task := asyncio.create_task(guarded(), context=self._variables.copy()))
         task.add_done_callback(lambda _: work.close())
 
     async def _stop(self) -> None:
@@ -77,6 +79,8 @@ class Visitors:
     @asynccontextmanager
     async def watching(self, report: Report, show: Show) -> AsyncIterator[None]:
         self._report, self._show = report, show
+        # Requests that begin inside a step must not count as its progress.
+        self._variables = copy_context()
         self._sampler = Sampler(self._lookout, report)
         try:
             yield
@@ -97,8 +101,10 @@ class Visitors:
     async def _look(self) -> None:
         """Find out what answers before the run."""
         async with asyncio.timeout(_FIRST_LOOK_SECONDS):
+            machines = self._lookout.answering_machines
             self._wanted = self._former = await self._lookout.former_ways()
-            self._replies = await self._include_answering(self._former, beside_steps=False)
+            ways = [way for way in self._former if way.machine in machines]
+            self._replies = await self._include_answering(ways, beside_steps=False)
 
     async def _include_answering(self, ways: Collection[Way], *, beside_steps: bool) -> Replies:
         here = await self._lookout.ask_here(ways, SHORT_TIMEOUT, beside_steps=beside_steps)
@@ -161,7 +167,7 @@ class Visitors:
     async def conclude(self, impatient: asyncio.Event) -> Verdict:
         verdict = Verdict()
         with self._guarded():
-            await self._looked()
+            await _unless(impatient, self._looked(), _GRACE_SECONDS)
             verdict = await (self._conclude_changes(impatient) if self._sampler.activities else self._tell(impatient))
         if self._error is not None:
             reason = describe_error(self._error)
@@ -170,25 +176,35 @@ class Visitors:
 
     async def _tell(self, impatient: asyncio.Event) -> Verdict:
         """A run without changes has nothing to wait for, but says what does not answer."""
-        wait = Wait({way: Awaited(0.0) for way in self._former})
+        wait = Wait({way: Awaited(0.0) for way in self._replies})
         for way, awaited in wait.ways.items():
-            awaited.note(0.0, None, self._replies.get(way))
-        await self._complain(wait, impatient)
+            awaited.note(0.0, None, self._replies[way])
+        self._warn(await self._complaints(wait, impatient))
         return Verdict()
 
     async def _conclude_changes(self, impatient: asyncio.Event) -> Verdict:
-        await self._find_wanted()
-        wait, was_patient = Wait({way: self._expectation(way) for way in self._wanted}), not impatient.is_set()
-        self._sampler.forget(self._sampler.tallies.keys() - {way.port for way in wait.ways})
-        await _unless(impatient, asyncio.sleep(self._unsettled_seconds()))
-        await self._check(wait, list(wait.ways), time.monotonic(), TIMEOUT if was_patient else SHORT_TIMEOUT)
-        await _unless(impatient, self._wait(wait))
-        cut_short = was_patient and impatient.is_set() and bool(wait.pending)
+        was_patient = not impatient.is_set()
+        wait = await self._awaited_ways(impatient)
+        has_waited = was_patient and not (impatient.is_set() and wait.pending)
         await self._end_measurement(wait, 0.0 if impatient.is_set() else TIMEOUT)
-        costs = tuple(self._sampler.costs)
-        for cost in summarized(costs):
+        for cost in summarized(costs := tuple(self._sampler.costs)):
             self._report(cost.text)
-        return Verdict(costs, await self._complain(wait, impatient), cut_short)
+        complaints = await self._complaints(wait, impatient)
+        lost = [complaint for complaint in complaints if complaint.is_lost and has_waited]
+        self._warn([complaint for complaint in complaints if complaint not in lost])
+        return Verdict(costs, "\n".join(_first([complaint.text for complaint in lost])), was_patient and not has_waited)
+
+    async def _awaited_ways(self, impatient: asyncio.Event) -> Wait:
+        """Wait for all ways. A run that has not succeeded asks once, and only where it was answered before."""
+        await _unless(impatient, self._find_wanted(), _GRACE_SECONDS)
+        self._sampler.forget(self._sampler.tallies.keys() - {way.port for way in self._wanted})
+        ways = {way: self._expectation(way) for way in self._wanted}
+        wait = Wait({way: awaited for way, awaited in ways.items() if awaited.owed or not impatient.is_set()})
+        await _unless(impatient, asyncio.sleep(self._unsettled_seconds()))
+        timeout = SHORT_TIMEOUT if impatient.is_set() else TIMEOUT
+        await _unless(impatient, self._check(wait, [*wait.ways], time.monotonic(), timeout), _GRACE_SECONDS)
+        await _unless(impatient, self._wait(wait))
+        return wait
 
     def _unsettled_seconds(self) -> float:
         """Gateways follow a change a moment later, and answer as before until then."""
@@ -212,16 +228,18 @@ class Visitors:
         return [each for each, reply in self._replies.items() if each.port == way.port and reply.served]
 
     async def _wait(self, wait: Wait) -> None:
-        began, rounds = time.monotonic() - wait.elapsed, 0
+        """What has answered early is asked again after a long wait for the others."""
+        began, confirmed = time.monotonic() - wait.elapsed, 0.0
         while pending := wait.pending:
-            failing = [way for way in pending if not wait.ways[way].streak]
-            self._announce(wait.names(failing))
-            rounds += bool(failing)
-            await asyncio.sleep(max(min(_PAUSE * (1 + rounds), 1.0), len(pending) / _CHECKS_PER_SECOND))
+            self._announce(wait.names([way for way in pending if not wait.ways[way].streak]))
+            await asyncio.sleep(max(min(_PAUSE + wait.elapsed / 10, 1.0), len(pending) / _CHECKS_PER_SECOND))
             await self._check(wait, pending, began, TIMEOUT)
+            if not wait.pending and self._awaited and confirmed + TIMEOUT < wait.elapsed < awaiting.OWED_SECONDS:
+                await self._check(wait, wait.settled, began, TIMEOUT)
+                confirmed = wait.elapsed
 
     def _announce(self, names: Sequence[str]) -> None:
-        shown = [*names[:_MOST_NAMES], *([f"{len(names) - _MOST_NAMES} more"] if len(names) > _MOST_NAMES else [])]
+        shown = _first(names)
         if shown and not self._awaited:
             self._report(f"waiting for an answer from {', '.join(shown)}")
         if shown and shown != self._awaited:
@@ -239,15 +257,15 @@ class Visitors:
 
     async def _end_measurement(self, wait: Wait, patience: float) -> None:
         await self._stop()
-        await self._sampler.finish(patience)
+        with self._guarded():
+            await self._sampler.finish(patience)
         for way, awaited in wait.ways.items():
             if awaited.streak and (tally := self._sampler.tallies.get(way.port)):
                 tally.end_absence(time.monotonic())
         if self._awaited or self._former:
             self._show(self._sampler.costs, ())
 
-    async def _complain(self, wait: Wait, impatient: asyncio.Event) -> str:
-        """Warn of what does not answer; returns the sentences about what did before, if the run has waited for it."""
+    async def _complaints(self, wait: Wait, impatient: asyncio.Event) -> list[Complaint]:
         causes: dict[Port, str] = {}
 
         async def find_causes() -> None:
@@ -256,19 +274,27 @@ class Visitors:
 
         if wait.unanswered:
             await _unless(impatient, find_causes())
-        complaints = wait.complaints(causes)
-        lost = [] if impatient.is_set() else [complaint for complaint in complaints if complaint.is_lost]
-        for complaint in complaints:
-            if complaint not in lost:
-                self._report(complaint.text, "warning")
-        return "\n".join(complaint.text for complaint in lost)
+        return wait.complaints(causes)
+
+    def _warn(self, complaints: Sequence[Complaint]) -> None:
+        for text in _first([complaint.text for complaint in complaints]):
+            self._report(text, "warning")
 
 
-async def _unless(event: asyncio.Event, work: Awaitable[None]) -> None:
-    """Await the work, but only until the event is set."""
+def _first(texts: Sequence[str]) -> list[str]:
+    """The first texts about ports, and how many follow."""
+    rest = len(texts) - _MOST_NAMED
+    return [*texts[:_MOST_NAMED], f"and {rest} more ports"] if rest > 1 else [*texts]
+
+
+async def _unless(event: asyncio.Event, work: Coroutine[Any, Any, None], grace: float = 0.0) -> None:
+    """Await the work, but only until `grace` seconds after the event is set."""
+    if event.is_set() and not grace:
+        return work.close()
     working, waiting = asyncio.ensure_future(work), asyncio.ensure_future(event.wait())
     try:
         await asyncio.wait([working, waiting], return_when=asyncio.FIRST_COMPLETED)
+        await asyncio.wait([working], timeout=grace)
     finally:
         working.cancel()
         waiting.cancel()

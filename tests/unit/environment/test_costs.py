@@ -119,7 +119,13 @@ def test_only_silence_where_there_was_an_answer_fails_a_run(
 ) -> None:
     wait = waited(Awaited(OWED_SECONDS, owed=True, from_here=True), *replies)
     [complaint] = wait.complaints({ONE.port: "its cause"})
-    assert (wait.elapsed, complaint.text[: len(text)], complaint.is_lost) == (seconds, text, is_lost)
+    assert (complaint.text[: len(text)], complaint.is_lost) == (text, is_lost)
+    assert seconds <= wait.elapsed <= seconds + 1
+
+
+def test_a_late_answer_is_confirmed_like_an_early_one() -> None:
+    wait = waited(Awaited(OWED_SECONDS, owed=True), *[(None, BAD)] * 100, *[(None, GOOD)] * 100)
+    assert (wait.elapsed, wait.complaints({})) == (102, [])
 
 
 def test_three_answers_in_a_row_end_the_wait() -> None:
