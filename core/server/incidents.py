@@ -1,20 +1,23 @@
-"""Announces an incident once an environment has been unhealthy for a while, and again when it has recovered."""
+"""Announces each turn for the worse of an environment, each new cause, and each end."""
 
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import asdict
 
 from core.api.status import LIVE_RUN, EnvironmentStatus
 from core.api.team.errors import failure_of
+from core.cluster.agent.gondolier_alarms.window import Alarms, Fault, News
 from core.engine.lock import live_holder
 from core.server.access.callers import SERVER
+from core.server.faults import faults_of
 from core.server.service import Service
 from core.support.errors import Trouble
 from core.support.periods import age_text
 
 _ANNOUNCED = "incident"
-"""The store's key for the health and start time of the announced incident, so that a restart does not repeat it."""
+"""The store's key for what was announced of the open incident, so that a restart does not repeat it."""
 
 
 class Runs:
@@ -33,40 +36,52 @@ class Runs:
 
 
 class Incidents:
-    """Sends one event when an incident begins and one when it ends, and another if it turns into an outage."""
+    """Sends the events of `Alarms` for each environment, and leaves out what happens during a run."""
 
     def __init__(self, service: Service, clock: Callable[[], float] = time.time) -> None:
         self._service, self._clock, self._runs = service, clock, Runs(service, clock)
-        self._changed: dict[str, float] = {}
-        """For each environment, the time since which its health has differed from the announced one."""
+        self._alarms: dict[str, Alarms] = {}
 
     def check(self, statuses: Mapping[str, EnvironmentStatus]) -> None:
-        """Announce the changes of health that have lasted for `alert_after`. Blocking."""
-        news = [status for status in statuses.values() if self._runs.is_at_rest(status) and self._is_news(status)]
-        now = self._clock()
-        self._changed = {status.environment: self._changed.get(status.environment, now) for status in news}
-        for status in news:
-            if now - self._changed[status.environment] >= self._service.settings.alert_after:
-                self._announce(status, self._changed.pop(status.environment))
+        """Announce what is news in these statuses. Blocking."""
+        deployed = {name for name, status in statuses.items() if status.deployed}
+        self._alarms = {name: alarms for name, alarms in self._alarms.items() if name in deployed}
+        for name, status in statuses.items():
+            if self._runs.is_at_rest(status):
+                self._look(name, faults_of(status))
+            elif name in self._alarms:
+                self._alarms[name].interrupt()
 
-    def _is_news(self, status: EnvironmentStatus) -> bool:
-        announced = self._service.store.values.get(status.environment, "", _ANNOUNCED)
-        if announced is None:
-            return status.health != "well"
-        return status.health == "well" or (status.health == "down" and announced["health"] != "down")
+    def _look(self, name: str, faults: Sequence[Fault]) -> None:
+        """If the event cannot be stored, the next look starts from what was."""
+        alarms = self._alarms.pop(name, None) or self._restored(name, faults)
+        alarms.after = self._service.settings.alert_after
+        if news := alarms.look(faults, self._clock()):
+            self._announce(name, news, alarms)
+        self._alarms[name] = alarms
 
-    def _announce(self, status: EnvironmentStatus, since: float) -> None:
-        """Announce an incident or a recovery. The event is stored first, so a kill may repeat it but never loses it."""
-        service, name = self._service, status.environment
-        began = service.store.values.get(name, "", _ANNOUNCED, {"since": since})["since"]
-        details = {"health": status.health, "cause": status.cause, "since": began}
-        if status.health == "well":
-            text = f"{name} is well again after {age_text(int(since - began))}"
-            service.announce("recovery", name, text, **details)
+    def _restored(self, name: str, faults: Sequence[Fault]) -> Alarms:
+        stored = self._service.store.values.get(name, "", _ANNOUNCED)
+        if stored and "faults" not in stored:
+            stored = stored | {"faults": [asdict(fault) for fault in _inherited(stored["health"], faults)]}
+        return Alarms(self._service.settings.alert_after, stored)
+
+    def _announce(self, name: str, news: News, alarms: Alarms) -> None:
+        """The event is stored first, so a kill may repeat it but never loses it."""
+        service, text = self._service, news.text(name, age_text(int(news.seconds)))
+        service.announce(news.event, name, text, **news.details())
+        if news.health == "well":
             service.store.values.delete(name, "", _ANNOUNCED)
-            service.note(SERVER, "recovery", name, text)
         else:
-            text = f"{name}: {status.health}: {status.cause}"
-            service.announce("incident", name, text, **details)
-            service.store.values.set(name, "", _ANNOUNCED, {"health": status.health, "since": began})
-            service.note(SERVER, "incident", name, text, failure_of(Trouble(text)))
+            service.store.values.set(name, "", _ANNOUNCED, alarms.stored())
+        is_bad_news = news.change in ("worse", "cause")
+        service.note(SERVER, news.event, name, text, failure_of(Trouble(text)) if is_bad_news else None)
+
+
+def _inherited(health: str, faults: Sequence[Fault]) -> list[Fault]:
+    """The faults of an incident of 0.4.0, which stored only the health: the first present one that has this health.
+
+    Others may have been silenced by it, and are news.
+    """
+    same = [fault for fault in faults if fault.health == health]
+    return [fault for fault in same if fault.cause == same[0].cause] or [Fault("", health, f"it was {health}")]

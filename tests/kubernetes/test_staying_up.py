@@ -112,8 +112,8 @@ def unnoticed(site: Site, ledger: Ledger, title: str) -> Iterator[None]:
 
 
 def healths_since(site: Site, since: float) -> list[str]:
-    """Of the incidents: a machine's silence may be announced before Kubernetes gives up on its pods."""
-    return [incident["health"] for incident in site.events_since(since, "incident")]
+    """Of the turns for the worse: a machine's silence may be announced before Kubernetes gives up on its pods."""
+    return [incident["health"] for incident in site.events_since(since, "incident") if incident["change"] == "worse"]
 
 
 def other_worker(site: Site) -> str:
@@ -169,7 +169,7 @@ def test_a_worker_dies_with_all_replicas_and_is_replaced(site: Site, ledger: Led
         print(f"FIGURE after {task['time'] - died:.0f} s: {task['text']}")
         assert task["task"]["state"] == "succeeded" and "was replaced" in task["text"]
     print("FIGURE", site.told("recovery", died)["text"])
-    assert len(site.events_since(died, "incident")) == 1
+    assert healths_since(site, died).count("down") == 1
     assert site.nodes_of("web") == sorted(site.workers())
     assert site.user.plan(NAME) == []
 
@@ -185,7 +185,8 @@ def test_nothing_is_replaced_while_the_server_is_cut_off_or_evicted_without_a_co
                 time.sleep(CONTROL_PLANE_SECONDS)
             time.sleep(CUT_OFF_SECONDS - CONTROL_PLANE_SECONDS)
         site.told("recovery", began)
-    (incident,), (objection,) = site.events_since(began, "incident"), site.events_since(began, "repair")
+    (incident, *later), (objection,) = site.events_since(began, "incident"), site.events_since(began, "repair")
+    assert "down" not in [each["health"] for each in later]
     print(f"FIGURE told after {incident['time'] - began:.0f} s: {incident['text']}; {objection['text']}")
     assert (site.events_since(began, "task"), requests.failures, site.kubectl(*pods)) == ([], [], before)
 

@@ -54,9 +54,9 @@ def test_a_lasting_fault_silences_no_later_one() -> None:
         "site: degraded: no backup",
         "site: degraded: new: kube-2 is off",
         "site: down: web crashes",
-        "site: degraded: still: no backup\nkube-2 is off\nover: web crashes",
+        "site: degraded: still: no backup\nalso: kube-2 is off\nover: web crashes",
         "site: down: db crashes",
-        "site: degraded: still: no backup\nover: db crashes\nkube-2 is off",
+        "site: degraded: still: no backup\nover: db crashes\nover: kube-2 is off",
         "site is well again after 10m",
     ]
 

@@ -62,13 +62,14 @@ class News:
         if self.change == "over":
             return f"{name} is well again after {duration}"
         lead = {"worse": "", "cause": "new: ", "better": "still: "}[self.change]
-        ended = f"\nover: {_named(self.ended)}" if self.ended else ""
-        return f"{name}: {self.health}: {lead}{_named(self.began or self.lasting)}{ended}"
+        first, *further = _named(self.began or self.lasting)
+        lines = [*(f"also: {cause}" for cause in further), *(f"over: {cause}" for cause in _named(self.ended))]
+        return "\n".join([f"{name}: {self.health}: {lead}{first}", *lines])
 
 
-def _named(causes: Sequence[str]) -> str:
-    more = [f"and {len(causes) - _MOST_NAMED} more"] if len(causes) > _MOST_NAMED else []
-    return "\n".join([*causes[:_MOST_NAMED], *more])
+def _named(causes: Sequence[str]) -> list[str]:
+    more = [f"{len(causes) - _MOST_NAMED} more"] if len(causes) > _MOST_NAMED else []
+    return [*causes[:_MOST_NAMED], *more]
 
 
 @dataclass
