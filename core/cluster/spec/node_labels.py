@@ -105,6 +105,14 @@ def label_changes(
     return [Change("update", f"node {node.name}", after=description) for description in descriptions], patch
 
 
+def as_declared(cluster: KubernetesCluster, node: Node, live: Mapping[str, Any]) -> dict[str, Any]:
+    """The Node object with the labels and taints that it will have after a deployment."""
+    patch = label_changes(cluster, node, live)[1]
+    labels = live["metadata"].get("labels", {}) | patch.get("metadata", {}).get("labels", {})
+    metadata = live["metadata"] | {"labels": {key: value for key, value in labels.items() if value is not None}}
+    return {**live, "metadata": metadata, "spec": live["spec"] | patch.get("spec", {})}
+
+
 def _declared_labels(cluster: KubernetesCluster, node: Node) -> dict[str, str]:
     """The labels of a node's group and of the groups of its extra roles, so that pods' selectors keep matching."""
     labels = dict[str, str]()

@@ -6,15 +6,18 @@ cordon, taints, selectors, requests and required anti-affinity.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from functools import cached_property, reduce
+from operator import or_
 from typing import Any
 
 from core.kube.client.api import Object
 from core.support.quantities import parse_quantity
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Pod:
     """A pod, or a workload's template of one. `node` is where it runs or has to run; empty if undecided."""
 
@@ -22,6 +25,20 @@ class Pod:
     labels: Mapping[str, str]
     spec: Object
     node: str = ""
+
+    @cached_property
+    def requests(self) -> Counter[str]:
+        """What the scheduler reserves: for the containers and sidecars together, or for a larger init container.
+
+        Source: kubernetes.io, "Sidecar Containers", resource sharing within containers.
+        """
+        first = self.spec.get("initContainers") or ()
+        lasting = (*(self.spec.get("containers") or ()), *(each for each in first if each.get("restartPolicy")))
+        return reduce(or_, map(_requests, first), sum(map(_requests, lasting), Counter[str]()))
+
+    @cached_property
+    def repels_pods(self) -> bool:
+        return bool(_required(self, "podAntiAffinity"))
 
     @property
     def claims(self) -> set[str]:
@@ -39,8 +56,8 @@ def fits(pod: Pod, node: str, nodes: Mapping[str, Object], neighbours: Sequence[
         and all(tolerates(pod, taint) for taint in live["spec"].get("taints") or ())
         and _selects_node(pod, live)
         and _has_capacity(live, [pod, *(neighbour for neighbour in neighbours if neighbour.node == node)])
-        and not any(_repels(pod, neighbour, live, nodes.get(neighbour.node)) for neighbour in neighbours)
-        and not any(_repels(neighbour, pod, live, nodes.get(neighbour.node)) for neighbour in neighbours)
+        and not (pod.repels_pods and any(_repels(pod, other, live, nodes.get(other.node)) for other in neighbours))
+        and not any(_repels(other, pod, live, nodes.get(other.node)) for other in neighbours if other.repels_pods)
     )
 
 
@@ -88,24 +105,21 @@ def _matches_expression(rule: Object, value: str | None) -> bool:
 
 
 def _has_capacity(node: Object, pods: Sequence[Pod]) -> bool:
-    """Whether the node has what the first pod requests, beside the others."""
-    allocatable = node.get("status", {}).get("allocatable") or {}
-    requests = [_requests(pod) for pod in pods]
-    return all(
-        sum(pod_requests.get(name, 0.0) for pod_requests in requests) <= parse_quantity(str(allocatable.get(name, 0)))
-        for name, amount in requests[0].items()
+    """Whether the node has what the first pod requests, beside the others; one that is only planned has."""
+    if not (allocatable := node.get("status", {}).get("allocatable")):
+        return True
+    return len(pods) <= int(allocatable.get("pods", len(pods))) and all(
+        sum(pod.requests[name] for pod in pods) <= parse_quantity(str(allocatable.get(name, 0)))
+        for name, amount in pods[0].requests.items()
         if amount
     )
 
 
-def _requests(pod: Pod) -> dict[str, float]:
-    total: dict[str, float] = {}
-    for container in pod.spec.get("containers") or ():
-        resources = container.get("resources") or {}
-        # In a template, a missing request defaults to the limit.
-        for name, amount in ((resources.get("limits") or {}) | (resources.get("requests") or {})).items():
-            total[name] = total.get(name, 0.0) + parse_quantity(str(amount))
-    return total
+def _requests(container: Object) -> Counter[str]:
+    """In a template, a missing request defaults to the limit."""
+    resources = container.get("resources") or {}
+    amounts = (resources.get("limits") or {}) | (resources.get("requests") or {})
+    return Counter({name: parse_quantity(str(amount)) for name, amount in amounts.items()})
 
 
 def _repels(pod: Pod, neighbour: Pod, node: Object, other_node: Object | None) -> bool:

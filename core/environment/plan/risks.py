@@ -13,7 +13,7 @@ from core.cluster.daemons.etcd import list_members
 from core.cluster.health.impact import new_risks, rescheduled
 from core.cluster.health.topology import gateway_addresses, read_topology
 from core.cluster.spec.layout import Node
-from core.cluster.spec.node_labels import has_extra_role
+from core.cluster.spec.node_labels import ROLE_TAINTS, as_declared, has_extra_role
 from core.cluster.updates.node_update import is_ready
 from core.engine.step import Step
 from core.environment.context import EnvironmentContext
@@ -67,10 +67,21 @@ async def _risks(cluster: ClusterContext, replicas: Mapping[str, int]) -> Impact
         api_servers=frozenset(node.name for node in layout.control_planes),
         voters=frozenset(blueprint.voters),
         members=len(blueprint.voters),
-        workers=frozenset(node.name for node in layout.of("worker")),
+        nodes={
+            node.name: as_declared(blueprint.cluster, node, live.get(node.name) or _new_node(node, live))
+            for node in layout.nodes
+        },
         gateways=gateway_addresses(cluster, layout.nodes),
     )
     return new_risks(before, rescheduled(planned, (node.name for node in layout.leaving), replicas))
+
+
+def _new_node(node: Node, live: Mapping[str, Object]) -> Object:
+    """A Node as it would register, with the system and architecture of the others; its room is not known."""
+    usual = next(iter(live.values()))["metadata"].get("labels", {})
+    labels = {key: usual[key] for key in ("kubernetes.io/os", "kubernetes.io/arch") if key in usual}
+    metadata = {"name": node.name, "resourceVersion": "", "labels": labels | {"kubernetes.io/hostname": node.name}}
+    return {"metadata": metadata, "spec": {"taints": ROLE_TAINTS[node.role]}}
 
 
 def _as_it_is(node: Node, live: Object) -> Node:
