@@ -50,6 +50,7 @@ class NodeStatus(HasRoles):
 
     `pool` is the name of a worker's pool, empty for the first one. `uid` is that of its Node, empty if unknown.
     `answers` is about SSH, `serves` about a gateway's HAProxy; like `impact`, they are None where that is not known.
+    `cordoned` is true if somebody has cordoned it, and not merely one of our updates.
     """
 
     name: str
@@ -63,6 +64,7 @@ class NodeStatus(HasRoles):
     answers: bool | None = None
     serves: bool | None = None
     impact: Impact | None = None
+    cordoned: bool = False
 
 
 @dataclass(frozen=True, slots=True)

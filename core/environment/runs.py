@@ -25,6 +25,7 @@ from core.environment.plan.replacements import (
 )
 from core.environment.plan.stand_ins import find_stand_in, joining_steps, may_need_stand_in
 from core.environment.restricted_deployment import save_choice
+from core.model.checks.exempt_machines import exemption_warnings
 from core.model.document import dump
 from core.model.environment import Environment
 from core.model.phases import Phase
@@ -153,7 +154,7 @@ def _stages(context: EnvironmentContext) -> list[Stage]:
         if context.only:
             chosen, rest = ", ".join(sorted(context.only)), f"`gondolier deploy {context.name}`"
             report(f"new versions go to the control plane and to {chosen}; other nodes follow with {rest}", "warning")
-        for warning in kept_image_warnings(context.store, context.declared):
+        for warning in (*kept_image_warnings(context.store, context.declared), *exemption_warnings(context.declared)):
             report(warning, "warning")
         return await deployment_graph(context)
 

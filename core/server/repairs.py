@@ -9,6 +9,7 @@ from core.api.home.orders import REPAIR, Order
 from core.api.status import ComponentStatus, EnvironmentStatus
 from core.api.team.errors import failure_of
 from core.environment.repair import policy
+from core.environment.repair.objections import refuse_repair
 from core.environment.runs import REPLACE
 from core.model.schema.cluster import KubernetesCluster, Repair
 from core.server.access.callers import SERVER
@@ -79,14 +80,13 @@ class Repairs:
             attempts = self._attempts(record, cluster)
             if policy.has_failed(machine, attempts, self._last_ready.get(place, 0), now):
                 return
-            reason = policy.objection(repair, status, machine) or policy.ceiling(repair, attempts, now)
-            reason = reason or self._guard(place)
+            reason, fix = self._objection(place, status, policy.ceiling(repair, attempts, now))
             if not (reason or policy.is_pausing(repair, attempts, now)):
                 enqueue_own(service, record, Order(REPAIR, f"{cluster}/{machine}"))
                 self._away_since.pop(place)
         if reason and self._objections.get(place) != reason:
             self._objections[place] = reason
-            self._object(place, reason)
+            self._object(place, reason, fix)
 
     def _attempts(self, record: EnvironmentRecord, cluster: str) -> list[policy.Attempt]:
         tasks = (stored.task for stored in self._service.state.tasks.list(record))
@@ -94,6 +94,15 @@ class Repairs:
         return [
             policy.Attempt(machine, task.ended or 0, task.state) for task, name, machine in places if name == cluster
         ]
+
+    def _objection(self, place: _Place, status: ComponentStatus, ceiling: str) -> tuple[str, str]:
+        """Why the machine is not repaired, and what a person does instead of replacing it; each may be empty."""
+        records = self._service.backend(SERVER).records
+        try:
+            refuse_repair(records.store, records.deployed(place[0]), status, place[2])
+        except Refusal as refusal:
+            return refusal.what, refusal.fix
+        return ceiling or self._guard(place), ""
 
     def _guard(self, place: _Place) -> str:
         records = self._service.backend(SERVER).records
@@ -104,10 +113,10 @@ class Repairs:
             return refusal.what
         return ""
 
-    def _object(self, place: _Place, reason: str) -> None:
+    def _object(self, place: _Place, reason: str, fix: str) -> None:
         environment, cluster, machine = place
         command = policy.command_for(*place) if machine else f"`gondolier status {environment}`"
         subject = f"{machine} is not repaired" if machine else f"no machine of {cluster} is repaired"
-        text = f"{environment}: {subject}: {reason}; a person can run {command}"
+        text = f"{environment}: {subject}: {reason}; a person can {fix or f'run {command}'}"
         self._service.announce(REPAIR, environment, text, cluster=cluster, machine=machine)
         self._service.note(SERVER, REPAIR, environment, text, failure_of(Refusal(text)))

@@ -53,10 +53,26 @@ class Watched:
     def told(self, kind: str, text: str = "") -> Any:
         return until(lambda: next((e for e in self.events if e["event"] == kind and text in e["text"]), None), 120)
 
+    def kinds(self) -> list[str]:
+        """Each kind once: with so short an `alert_after`, the stages of one death may be several incidents."""
+        return [*dict.fromkeys(event["event"] for event in self.events)]
+
+    def has_incident(self) -> bool:
+        with Store(self.server.home.path) as store:
+            return store.values.get("lab", "", "incident") is not None
+
     def workers(self) -> tuple[str, str]:
         """The one with the volume, and the other."""
         holder = answer(self.server.home, "status lab")["components"][2]["instances"][0]["node"]
         return holder, *({"kube-2", "kube-3"} - {holder})
+
+    def address(self, machine: str) -> str:
+        nodes = answer(self.server.home, "status lab")["components"][0]["nodes"]
+        return next(str(node["address"]) for node in nodes if node["name"] == machine)
+
+    def cordon(self, node: str, *, cordoned: bool) -> None:
+        path, patch = f"//clusters/lab/alpha/api/v1/nodes/{node}", {"spec": {"unschedulable": cordoned}}
+        self.server.admin("PATCH", path, patch, Content_Type="application/merge-patch+json")
 
     def deploy(self, text: str) -> None:
         self.server.admin("PUT", f"{LAB}/draft", {"text": text})
@@ -75,6 +91,7 @@ def running(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Watched]:
 @pytest.fixture
 def lab(running: Watched) -> Watched:
     until(lambda: metric(running.server.admin, 'environment_health{environment="lab",health="well"}'))
+    until(lambda: not running.has_incident())
     until(lambda: not metric(running.server.admin, "webhook_waiting"))
     running.events.clear()
     return running
@@ -96,7 +113,8 @@ def test_a_machine_that_is_off_is_reported_once_and_restarted(lab: Watched) -> N
     assert [each["health"] for each in admin("GET", "/environments")] == ["down"]
     assert lab.told("task", f"{holder} is back after a restart")["task"]["owner"] == "server:upkeep"
     lab.told("recovery", "lab is well again")
-    assert [event["event"] for event in lab.events] == ["incident", "task", "recovery"]
+    assert lab.kinds() == ["incident", "task", "recovery"]
+    assert [event["health"] for event in lab.events if event.get("change") == "worse"].count("down") == 1
     assert {"incident", "repair", "recovery"} <= {entry["action"] for entry in admin("GET", "/journal")}
 
 
@@ -121,6 +139,39 @@ def test_an_exempt_machine_is_left_to_a_person(lab: Watched) -> None:
     text = lab.told("repair", "exempts")["text"]
     assert f"`gondolier action lab/alpha/{other} replace-node`" in text
     assert [event for event in lab.events if event["event"] == "task"] == []
+    lab.deploy(declared())
+
+
+def test_a_cordoned_machine_stays_off_until_it_is_uncordoned(lab: Watched) -> None:
+    _, other = lab.workers()
+    lab.cordon(other, cordoned=True)
+    lab.shell(other, "systemctl poweroff")
+    assert lab.told("repair", "it is cordoned")["machine"] == other
+    assert lab.kinds() == ["incident", "repair"]
+    lab.cordon(other, cordoned=False)
+    lab.told("task", f"{other} is back after a restart")
+
+
+def test_nothing_is_built_from_a_document_whose_deployment_failed(lab: Watched) -> None:
+    admin, (_, other), misspelt = lab.server.admin, lab.workers(), json.loads(declared())
+    misspelt["components"][0]["workers"]["packages"] = ["open-iscsy"]
+    admin("PUT", f"{LAB}/draft", {"text": json.dumps(misspelt)})
+    admin("POST", f"{LAB}/deployments", {})
+    assert lab.told("task")["task"]["state"] == "failed"
+    lab.vanish(other)
+    assert "correct the document and run `gondolier deploy lab`" in lab.told("repair", "did not succeed")["text"]
+    assert [event["task"]["action"] for event in lab.events if event["event"] == "task"] == ["deploy"]
+    lab.deploy(declared())
+
+
+def test_the_event_has_both_addresses_of_a_replaced_gateway(lab: Watched) -> None:
+    """The simulated cloud gives out the lowest free address, so a worker leaves first."""
+    old, smaller = lab.address("gateway-1"), json.loads(declared())
+    smaller["components"][0]["workers"] |= {"count": 1, "without": [lab.workers()[1]]}
+    lab.deploy(json.dumps(smaller))
+    lab.vanish("gateway-1")
+    text = lab.told("task", "gateway-1 was replaced")["text"]
+    assert f"its public address changed from {old} to {lab.address('gateway-1')}" in text
     lab.deploy(declared())
 
 

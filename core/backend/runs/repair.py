@@ -13,7 +13,8 @@ from core.api.home.printer import Printer
 from core.api.status import ComponentStatus
 from core.backend.records import Records
 from core.backend.runs.foreground import ForegroundRuns
-from core.cluster.nodes.spreading import note_failover, spread
+from core.cluster.nodes.spreading import spread
+from core.cluster.updates.displaced import note_all_displaced
 from core.cluster.updates.node_update import is_ready
 from core.engine.consent import Consent
 from core.engine.cost import combined
@@ -26,12 +27,13 @@ from core.environment.kinds import KINDS
 from core.environment.kinds.probing import PROBE_TIMEOUT
 from core.environment.machine_ownership import refuse_foreign_machines
 from core.environment.repair import policy
+from core.environment.repair.objections import declared_repair, refuse_repair
 from core.environment.repair.scope import limit_to_replacement
 from core.environment.runs import REPLACE
 from core.machines import operating_system
 from core.model.schema.cluster import KubernetesCluster, Repair
 from core.providers.base import RestartsMachines
-from core.support.errors import Refusal, Trouble
+from core.support.errors import Trouble
 
 _POLL_SECONDS = 1.0
 
@@ -57,10 +59,26 @@ class MachineRepair:
             records.require_writable(name)
             records.refuse_guarded(REPLACE, name, place)
             async with records.context(records.deployed(name), interactive=False) as context:
-                outcome = await self._repair(context)
+                address = self._public_address(context)
+                outcome = self._with_addresses(await self._repair(context), address, self._public_address(context))
             entry.text, entry.cancelled = outcome.message, outcome.state == "cancelled"
             entry.errors += [] if outcome.good else [outcome.message]
             return outcome
+
+    def _public_address(self, context: EnvironmentContext) -> str:
+        """The recorded address at which clients reach this machine; "" if they do not, or all gateways share one."""
+        cluster, record = self._declared(context)[0], context.store.machines.get(self.environment, self.machine)
+        role = "control-plane" if "gateway" in cluster.extra_roles() else "gateway"
+        if record is None or record.role != role or cluster.gateways.address:
+            return ""
+        return record.floating or record.address or ""
+
+    def _with_addresses(self, outcome: Outcome, old: str, new: str) -> Outcome:
+        """The outcome, whose message is the event's text, with both addresses if the public one has changed."""
+        if not (old and new) or old == new:
+            return outcome
+        text = f"its public address changed from {old} to {new}: change the DNS records and clients that use it"
+        return replace(outcome, message=f"{outcome.message}; {text}")
 
     async def _repair(self, context: EnvironmentContext) -> Outcome:
         if (status := await self._status_if_away(context)) is None:
@@ -82,21 +100,17 @@ class MachineRepair:
         return _with_verdict(outcome, restart.verdict)
 
     def _declared(self, context: EnvironmentContext) -> tuple[KubernetesCluster, Repair]:
-        cluster = next((each for each in context.environment.clusters() if each.name == self.cluster), None)
-        if cluster is None or cluster.repair is None:
-            raise Refusal("the document no longer asks for repairs", where=self.cluster)
-        return cluster, cluster.repair
+        return declared_repair(context.environment, self.cluster)
 
     async def _status_if_away(self, context: EnvironmentContext) -> ComponentStatus | None:
         """The cluster's status, None if the machine is not away. Raises `Refusal` if it may not be repaired."""
-        cluster, repair = self._declared(context)
+        cluster, _ = self._declared(context)
         await context.observe(PROBE_TIMEOUT)
         refuse_foreign_machines(context)
         status = await KINDS[cluster.kind].probe(context, cluster)
         if status.seen is None and self.machine not in policy.away_machines(cluster, status):
             return None
-        if reason := policy.objection(repair, status, self.machine):
-            raise Refusal(reason, where=self.machine)
+        refuse_repair(context.store, context.environment, status, self.machine)
         return status
 
     async def _restart(self, context: EnvironmentContext) -> bool:
@@ -123,7 +137,7 @@ class MachineRepair:
 
     async def _spread(self, context: EnvironmentContext) -> None:
         async with hold_lock(context.store, context.name):
-            await note_failover(context.clusters[self.cluster])
+            note_all_displaced(context.clusters[self.cluster])
             await spread(context.clusters[self.cluster], self._report)
 
     async def _replace(self, context: EnvironmentContext, status: ComponentStatus) -> Outcome:

@@ -7,7 +7,7 @@ from typing import Any
 
 from core.api.status import NodeStatus
 from core.cluster.spec.layout import Node
-from core.cluster.updates.node_update import UPDATING
+from core.cluster.updates.node_update import UPDATING, is_cordoned_by_others
 
 _PRESSURES = {"DiskPressure": "disk space", "MemoryPressure": "memory", "PIDPressure": "process ids"}
 _EVICTS = "evicts pods"
@@ -17,7 +17,8 @@ def node_status(node: Node, address: str, live: Mapping[str, Any] | None) -> Nod
     """Whether the node is ready, with a note; `live` is None if it has not registered."""
     ready, note = _readiness(live) if live else (False, "not registered")
     uid = live["metadata"].get("uid", "") if live else ""
-    return NodeStatus(node.name, node.role, ready, address, note, node.pool, uid, node.extra_roles)
+    cordoned = live is not None and is_cordoned_by_others(dict(live))
+    return NodeStatus(node.name, node.role, ready, address, note, node.pool, uid, node.extra_roles, cordoned=cordoned)
 
 
 def _readiness(live: Mapping[str, Any]) -> tuple[bool, str]:

@@ -10,10 +10,10 @@ from core.cluster.context import ClusterContext, single_change
 from core.cluster.networks import network_of
 from core.cluster.nodes.fence import record_fence
 from core.cluster.nodes.readiness import LEAVING
-from core.cluster.nodes.spreading import note_failover
 from core.cluster.nodes.warm_up import warm_up
 from core.cluster.spec.certificates import delete_leaves
 from core.cluster.spec.layout import Node
+from core.cluster.updates.displaced import note_all_displaced
 from core.cluster.updates.draining import drain_changes, drain_losses, drain_node, drain_seconds, evict_by_uid
 from core.cluster.volumes.evacuation import evacuation_step
 from core.cluster.volumes.moving import pods_with_data
@@ -98,7 +98,7 @@ def delete_node_step(context: ClusterContext, node: Node) -> Step:
         else:
             report(f"machine {node.name} is not running: its pods were not drained", "warning")
             if not context.as_installed:
-                await note_failover(context)
+                note_all_displaced(context)
         await (await context.api()).delete(f"/api/v1/nodes/{node.name}")
         report(f"node {node.name} deleted")
 

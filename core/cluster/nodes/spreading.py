@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from core.cluster.context import ClusterContext, single_change
 from core.cluster.nodes.warm_up import as_pod, open_nodes
-from core.cluster.updates.displaced import displaced_workloads, forget_displaced, note_displaced
+from core.cluster.updates.displaced import EVERY_WORKLOAD, displaced_workloads, forget_displaced
 from core.cluster.updates.node_update import WORKLOADS_TIMEOUT
 from core.cluster.volumes.local import local_volumes
 from core.cluster.volumes.placement import is_active
@@ -30,7 +30,7 @@ _CLOCK_MARGIN = 5.0
 
 
 def spread_step(context: ClusterContext) -> Step:
-    """The step that spreads replicas again. It has work only after a drain, in this run or an unfinished one."""
+    """The step that spreads replicas again. It has work after a drain or growth, in this run or an unfinished one."""
 
     async def probe() -> Sequence[Change]:
         return single_change("run", "check of the replicas that were moved") if displaced_workloads(context) else []
@@ -42,15 +42,12 @@ def spread_step(context: ClusterContext) -> Step:
     return context.step(Phase.SPREAD_REPLICAS, "spread replicas", probe, apply, deadline=deadline)
 
 
-async def note_failover(context: ClusterContext) -> None:
-    """Record every workload: the pods of a dead machine have moved by themselves, and nothing says which."""
-    note_displaced(context, await (await context.api()).list(paths.pods(), PodRow))
-
-
 async def spread(context: ClusterContext, report: Report) -> None:
     """Spread each recorded workload whose replicas share one node, and delete the record."""
     api, displaced = await context.api(), displaced_workloads(context)
     pods = await api.list(paths.pods(), PodRow)
+    if (since := displaced.pop(EVERY_WORKLOAD, None)) is not None:
+        displaced = {each: min(since, displaced.get(each, since)) for pod in pods for each in controllers(pod)}
     piled = [workload for workload in displaced if _may_be_piled([pod for pod in pods if workload in controllers(pod)])]
     await asyncio.gather(*(_Spreading(api, workload, displaced[workload], report).run() for workload in piled))
     forget_displaced(context)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
@@ -15,6 +15,7 @@ from core.cluster.nodes.former_gateways import former_gateways, former_gateways_
 from core.cluster.nodes.former_workers import former_workers, former_workers_step
 from core.cluster.plan.machine_settings import node_settings_steps
 from core.cluster.spec.layout import Node
+from core.cluster.updates.displaced import note_all_displaced
 from core.cluster.updates.node_update import needs_drain
 from core.engine.step import Advice, Change, Report, Step
 from core.kube.client import paths
@@ -73,8 +74,8 @@ def with_size_warnings(context: ClusterContext, step: Step) -> Step:
     )
     if len(layout.nodes) == 1 and step.id == resizing:
         return _advising(step, partial(_only_machine, first))
-    if first.runs_pods and others and step.id == context.id(Phase.CREATE, others[0]):
-        return _advising(step, partial(_unspread, context))
+    if _outgrows_one_machine(context) and step.phase is Phase.CREATE:
+        return _spreading(context, step)
     is_alone = first.extra_roles and not any(map(context.exists, others)) and step.target == first.name
     if is_alone and step.phase in (Phase.ETCD, Phase.CONTROL_PLANE, Phase.GATEWAY, Phase.RUNTIME, Phase.KUBELET):
         return _advising(step, partial(_outages, context, first, step))
@@ -103,10 +104,26 @@ async def _only_machine(node: Node) -> list[str]:
     return [f"{node.name} is the only machine: its reboot interrupts everything, and only a backup survives its loss"]
 
 
-async def _unspread(context: ClusterContext) -> list[str]:
-    existing = [node.name for node in context.blueprint.layout.nodes if node.name in context.machines]
-    text = "running pods stay on {}, and would all fail with it: afterwards, spread their replicas with `recreate-pod`"
-    return [text.format(*existing)] if len(existing) == 1 else []
+def _outgrows_one_machine(context: ClusterContext) -> bool:
+    """Whether a single machine gets further ones, and goes on running pods; otherwise its drain spreads them."""
+    layout = context.blueprint.layout
+    existing = [node for node in layout.nodes if node.name in context.machines]
+    is_growing = len(existing) == 1 < len(layout.control_planes) and existing[0].is_control_plane
+    return is_growing and existing[0].runs_pods and bool(context.members) and not context.as_installed
+
+
+def _spreading(context: ClusterContext, step: Step) -> Step:
+    """The step, which first records the workloads, so that this run or the next spreads them at its end."""
+
+    async def advice() -> list[str]:
+        return ["at the end, replicas that share one machine are spread: some are evicted, and start on the new ones"]
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        note_all_displaced(context)
+        await step.apply(changes, report)
+
+    is_last = step.target == context.blueprint.layout.control_planes[-1].name
+    return replace(_advising(step, advice) if is_last else step, apply=apply)
 
 
 async def _outages(context: ClusterContext, node: Node, step: Step) -> list[str]:
@@ -119,15 +136,22 @@ async def _outages(context: ClusterContext, node: Node, step: Step) -> list[str]
 
 
 async def _moved_addresses(context: ClusterContext) -> list[str]:
-    """The warning that the published addresses change, if they do and control planes are or were the gateways."""
+    """The warning that the published addresses change, with the role of control planes or a gateway's machine."""
     layout = context.blueprint.layout
     live = await context.listed(paths.collection("v1", "configmaps", "kube-system"), f"metadata.name={GATEWAYS_NAME}")
     before: dict[str, str] = json.loads(live[0].get("data", {}).get("addresses", "{}")) if live else {}
     after = {node.name: _address(context, node) for node in layout.of("gateway")}
     old, new = (", ".join(sorted(set(addresses.values()))) for addresses in (before, after))
-    if old in ("", new) or not any(node.name in before | after for node in layout.api_servers):
+    with_control_planes = any(node.name in before | after for node in layout.api_servers)
+    if old in ("", new) or not (with_control_planes or _has_moved(context, before)):
         return []
     return [f"the published ports move from {old} to {new}: change the DNS records and clients that use them"]
+
+
+def _has_moved(context: ClusterContext, before: Mapping[str, str]) -> bool:
+    """Whether a gateway that exists has another address than the published one, as after its replacement."""
+    gateways = (node for node in context.blueprint.layout.of("gateway") if node.name in before and context.exists(node))
+    return any(_address(context, node) != before[node.name] for node in gateways)
 
 
 def _address(context: ClusterContext, node: Node) -> str:

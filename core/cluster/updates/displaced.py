@@ -10,6 +10,8 @@ from core.kube.operations.availability import controllers
 from core.kube.rows import PodRow
 
 _KEY = "displaced"
+EVERY_WORKLOAD = "*"
+"""In the record, in place of an API path."""
 
 
 def displaced_workloads(context: ClusterContext) -> dict[str, float]:
@@ -19,7 +21,16 @@ def displaced_workloads(context: ClusterContext) -> dict[str, float]:
 
 def note_displaced(context: ClusterContext, pods: Iterable[PodRow]) -> None:
     """Record the workloads of these pods, before they are moved."""
-    if workloads := {workload: time.time() for pod in pods for workload in controllers(pod)}:
+    _note(context, (workload for pod in pods for workload in controllers(pod)))
+
+
+def note_all_displaced(context: ClusterContext) -> None:
+    """Record that any workload may be piled up: after a machine's death, or on what was the only machine."""
+    _note(context, [EVERY_WORKLOAD])
+
+
+def _note(context: ClusterContext, paths: Iterable[str]) -> None:
+    if workloads := dict.fromkeys(paths, time.time()):
         context.store.values.set(context.environment, context.name, _KEY, workloads | displaced_workloads(context))
 
 

@@ -185,6 +185,12 @@ async def _wait_for_workloads(api: Cluster, node: str, workloads: Sequence[str],
         )
 
 
+def is_cordoned_by_others(live: Object) -> bool:
+    """Whether the node is cordoned, and the end of an update of ours will not uncordon it."""
+    mark = _mark_of(live)
+    return bool(live.get("spec", {}).get("unschedulable")) and not (mark and mark.cordoned)
+
+
 def _mark_of(live: Object) -> UpdateMark | None:
     text = live["metadata"].get("annotations", {}).get(UPDATING)
     try:

@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
 from core.api.status import ComponentStatus
 from core.cluster.spec.membership import quorum
+from core.environment.runs import REPLACE, SCALINGS
 from core.model.schema.cluster import KubernetesCluster, Repair
 from core.model.schema.machine_names import machines
+from core.store.deployments import Deployment
 from core.support.spelling import counted
 
 _DAY = 86400
+_DEPLOYMENTS = ("deploy", "restore")
 _MOST_AWAY = 0.4
 """The share of machines above which their absence is taken for a fault of the network; one may always be away."""
 
@@ -31,12 +34,14 @@ def away_machines(declared: KubernetesCluster, status: ComponentStatus) -> list[
     return [node.name for node in status.nodes if status.seen is None and node.name in names and not node.ready]
 
 
-def objection(repair: Repair, status: ComponentStatus, machine: str) -> str:
-    """Why the cluster's state forbids a repair of this machine, "" if it does not."""
+def objection(repair: Repair, status: ComponentStatus, machine: str, names: Collection[str]) -> str:
+    """Why the cluster's state forbids a repair of this machine, which has these `names`; "" if it does not."""
     if status.seen is not None:
         return "the cluster's API does not answer, or the server is cut off from it"
-    if machine in repair.exempt:
+    if any(name in repair.exempt for name in names):
         return "the document exempts it"
+    if any(node.cordoned for node in status.nodes if node.name == machine):
+        return "it is cordoned, so somebody may be working on it"
     away = [node.name for node in status.nodes if not (node.ready and node.answers)]
     if len(away) > max(1, _MOST_AWAY * len(status.nodes)):
         return f"too many machines are away, or the server is cut off from them: {', '.join(away)}"
@@ -44,6 +49,17 @@ def objection(repair: Repair, status: ComponentStatus, machine: str) -> str:
     if sum(member.healthy for member in voters) < quorum(len(voters)):
         return "etcd has no quorum"
     return ""
+
+
+def failed_deployment(runs: Sequence[Deployment]) -> Deployment | None:
+    """The run that leaves the document unproven, if any; `runs` has the newest first.
+
+    An action that succeeds proves nothing about a failed deployment, as it leaves settings and applications alone. A
+    replacement changes no document, and a failed repair is tried again.
+    """
+    deployments = [run for run in runs if run.action in _DEPLOYMENTS]
+    changes = [run for run in runs if run.action in (*_DEPLOYMENTS, *SCALINGS) and run.action != REPLACE]
+    return next((run for run in (*changes[:1], *deployments[:1]) if run.state != "succeeded"), None)
 
 
 def ceiling(repair: Repair, attempts: Sequence[Attempt], now: float) -> str:

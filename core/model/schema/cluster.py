@@ -16,7 +16,7 @@ from core.model.schema.name_patterns import NamePattern
 from core.model.schema.node_groups import ControlPlane, Gateways, NodeGroup, Pool, Workers
 from core.model.schema.registry import Registry
 from core.model.schema.role import EXTRA_ROLES, Role
-from core.model.schema.strings import Address, DnsLabel, DnsName, NoProxy, PodNetwork, ProxyUrl, ServiceNetwork
+from core.model.schema.strings import Address, DnsLabel, DnsName, Line, NoProxy, PodNetwork, ProxyUrl, ServiceNetwork
 from core.model.schema.versions import VERSIONS, is_supported
 
 Network = Literal["calico", "flannel", "none"]
@@ -80,7 +80,7 @@ class Repair(Declared):
     after: Integer = Field(300, ge=1, le=3600, description="a whole number of seconds from 1 to 3600")
     pause: Integer = Field(600, ge=0, le=86400, description="a whole number of seconds from 0 to 86400")
     per_day: Integer = Field(3, ge=1, description="a whole number of at least 1")
-    exempt: tuple[DnsLabel, ...] = Field((), description="a list of machine names")
+    exempt: tuple[Line, ...] = Field((), description="a list of names of machines or pools")
 
 
 class Addons(Declared):

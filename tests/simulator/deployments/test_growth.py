@@ -131,12 +131,13 @@ async def test_the_settings_of_a_role_stay_until_it_is_handed_over(lab: CrashLab
 
 async def test_three_machines_spread_the_dns_and_replace_one_of_them(lab: CrashLab) -> None:
     advice = await advice_for(lab, text(3, 0, 0))
-    assert "running pods stay on kube-1" in advice
+    assert "replicas that share one machine are spread" in advice
     assert "the Kubernetes API is unavailable while it restarts on kube-1" in advice
     await deploy(lab)
     async with observed(lab) as context:
         pods = await context.clusters["alpha"].listed(paths.pods("kube-system"))
     assert len({pod["spec"]["nodeName"] for pod in pods if pod["metadata"]["name"].startswith("coredns")}) == 2
+    assert len({instance.node for instance in (await lab.component("web")).instances}) == 2
 
     assert (await lab.act("alpha/kube-1", "replace-node")).good
     await check(lab)

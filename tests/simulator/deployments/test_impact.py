@@ -40,8 +40,8 @@ async def impacts(lab: Applications) -> dict[str, Impact]:
 
 
 async def test_a_taint_and_a_selector_keep_applications_down(lab: Applications) -> None:
-    found = await impacts(lab)
-    assert (found["kube-2"], found["gpu-1"]) == (Impact(stopping=("web",)), Impact(stopping=("model",)))
+    by_node = await impacts(lab)
+    assert (by_node["kube-2"], by_node["gpu-1"]) == (Impact(stopping=("web",)), Impact(stopping=("model",)))
 
 
 async def test_an_application_restarts_only_where_it_has_room(lab: Applications) -> None:

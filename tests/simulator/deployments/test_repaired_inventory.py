@@ -31,10 +31,18 @@ async def test_a_dead_gateway_is_replaced_and_fenced_until_it_is_cleaned_up(site
         await repaired(site, "three", "gateway-1")
     await site.inventory_lab.world.power_on(dead)
     document = json.loads(site.document())
+    document["components"][0]["repair"] = {"exempt": ["three"]}
+    assert (await site.lab.deploy(json.dumps(document))).good
+    with pytest.raises(Refusal, match="the document exempts it"):
+        await repaired(site, "three", "gateway-1")
+    await site.inventory_lab.world.power_on(dead)
     document["components"][0]["repair"] = {}
     assert (await site.lab.deploy(json.dumps(document))).good
 
-    assert (await repaired(site, "three", "gateway-1")).message == "gateway-1 was replaced"
+    moved = f"from {dead.address} to {spare.address}: change the DNS records"
+    outcome = await repaired(site, "three", "gateway-1")
+    assert outcome.message.startswith(f"gateway-1 was replaced; its public address changed {moved}")
+    assert any(f"the published ports move {moved}" in text for text in site.lab.report.texts)
     await site.check()
     assert await site.address("gateway-1") == spare.address
     assert all(dead.address in machine.files.text(FENCE) for machine in (control_plane, spare))

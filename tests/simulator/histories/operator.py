@@ -184,14 +184,19 @@ class Operator:
         self.sandbox.lose(disk.machine)
 
     def leave_to_a_server(self, disk: Disk, kill_at: int | None) -> None:
-        """Lose a node. A repair deploys no draft, announces no loss, and replaces no node that had data in use."""
+        """Lose a node. A repair deploys no draft and announces no loss.
+
+        It replaces no node that had data in use, and none after a failed deployment.
+        """
         documents = [self.sandbox.document(draft=draft) for draft in (False, True)]
         was_settled, struck = self.settled, {*self.model.struck}
+        has_failed = self.sandbox.has_failed_deployment()
         self.lose(disk)
         result = self.run(server.REPAIR, disk.machine, kill_at=kill_at)
         assert [self.sandbox.document(draft=draft) for draft in (False, True)] == documents
         assert result.code != 0 or not (_REPORTED.search(result.output) or _EMPTIED.search(result.output))
-        if was_settled and any(component(documents[0] or {}, canary.user) for canary in self.model.struck - struck):
+        had_data = any(component(documents[0] or {}, canary.user) for canary in self.model.struck - struck)
+        if has_failed or (was_settled and had_data):
             assert disk.machine not in {each.machine for each in self.sandbox.disks()}, result.output
 
     def destroyed(self) -> None:

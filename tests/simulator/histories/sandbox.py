@@ -64,6 +64,12 @@ class Sandbox:
         text = own.document if own else record and record.document
         return yaml.safe_load(text) if text else None
 
+    def has_failed_deployment(self) -> bool:
+        """Whether the last run was a deployment that did not succeed."""
+        with Store(self.home) as store:
+            run = store.deployments.latest("lab")
+        return run is not None and run.action == "deploy" and run.state != "succeeded"
+
     def snapshots(self) -> list[Path]:
         """The snapshots that the home keeps, the oldest first."""
         return sorted((self.home / "snapshots" / "lab").glob("*.db.gz"))

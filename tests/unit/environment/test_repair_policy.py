@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from typing import Any
 
 import pytest
 
 from core.api.status import ComponentStatus, EtcdStatus, MemberStatus, NodeStatus
+from core.cluster.updates.node_update import UPDATING, is_cordoned_by_others
 from core.environment.repair import policy
 from core.environment.repair.policy import Attempt
 from core.model.schema.cluster import Repair
+from core.store.deployments import Deployment
 
 DEFAULTS, DAY = Repair(), 86400
 
@@ -34,7 +37,7 @@ def cluster(size: int, away: int, silent: int = 0, voting: int = 3) -> Component
     ],
 )
 def test_the_state_of_the_cluster(status: ComponentStatus, objection: str) -> None:
-    assert policy.objection(DEFAULTS, status, "kube-0").partition(",")[0] == objection
+    assert policy.objection(DEFAULTS, status, "kube-0", ["kube-0"]).partition(",")[0] == objection
 
 
 def test_the_ceiling_counts_a_day_of_repairs_that_began() -> None:
@@ -55,3 +58,38 @@ def test_a_failed_repair_is_not_repeated_until_the_machine_was_back_or_a_day_is_
     assert not policy.has_failed("b", failed, 0, 200)
     assert not policy.has_failed("a", failed, 150, 200)
     assert not policy.has_failed("a", failed, 0, 100 + DAY)
+
+
+@pytest.mark.parametrize(
+    ("unschedulable", "mark", "by_others"),
+    [
+        (False, None, False),
+        (True, None, True),
+        (True, "{}", False),
+        (True, '{"cordoned": false}', True),
+    ],
+)
+def test_the_cordon_of_our_own_update_is_not_a_persons(unschedulable: bool, mark: str | None, by_others: bool) -> None:
+    live = {"metadata": {"annotations": {UPDATING: mark} if mark else {}}, "spec": {"unschedulable": unschedulable}}
+    assert is_cordoned_by_others(live) == by_others
+
+
+@pytest.mark.parametrize(
+    ("history", "failed"),
+    [
+        ("deploy:failed deploy:succeeded", None),
+        ("deploy:succeeded deploy:failed", 2),
+        ("deploy:succeeded deploy:interrupted", 2),
+        ("deploy:succeeded deploy:failed reboot:succeeded recreate-pod:succeeded", 2),
+        ("deploy:succeeded deploy:failed scale-pod-up:succeeded", 2),
+        ("deploy:succeeded deploy:failed restore:succeeded", None),
+        ("deploy:succeeded scale-workers-up:failed", 2),
+        ("deploy:succeeded scale-workers-up:failed scale-workers-down:succeeded", None),
+        ("deploy:succeeded replace-node:failed reboot:failed", None),
+    ],
+)
+def test_a_document_is_unproven_after_a_failed_deployment(history: str, failed: int | None) -> None:
+    entries: list[Any] = [entry.split(":") for entry in history.split()]
+    runs = [Deployment(n, "lab", n, action, "", state, 0, 0, "") for n, (action, state) in enumerate(entries, 1)]
+    run = policy.failed_deployment(runs[::-1])
+    assert (run and run.number) == failed

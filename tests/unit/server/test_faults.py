@@ -55,8 +55,8 @@ def faults(*components: ComponentStatus, trouble: str = "") -> list[Fault]:
     return faults_of(with_health(status))
 
 
-def keys(found: list[Fault]) -> set[tuple[str, str]]:
-    return {(fault.key, fault.health) for fault in found}
+def keys(present: list[Fault]) -> set[tuple[str, str]]:
+    return {(fault.key, fault.health) for fault in present}
 
 
 def lacking(text: str = "") -> ConditionStatus:
