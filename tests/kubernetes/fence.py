@@ -46,15 +46,15 @@ def services_fenced() -> Iterator[None]:
         _nft(_NO_FENCE, "lab_services")
 
 
-def fence(bridge: str) -> None:
+def fence(bridge: str, registry_link: str = HOST_LINK) -> None:
     """Keep a bridge's machines from everything but each other and the lab's registry."""
-    _nft(_NO_FENCE + _FENCE, bridge)
+    _nft(_NO_FENCE + _FENCE, bridge, registry_link)
 
 
 def unfence(bridge: str) -> None:
     _nft(_NO_FENCE, bridge)
 
 
-def _nft(template: str, name: str) -> None:
-    rules = template.format(name=name, registry=HOST_LINK, services=SERVICE_NETWORKS[0])
+def _nft(template: str, name: str, registry_link: str = HOST_LINK) -> None:
+    rules = template.format(name=name, registry=registry_link, services=SERVICE_NETWORKS[0])
     subprocess.run(["nft", "-f", "-"], input=rules, text=True, check=True)
