@@ -61,6 +61,7 @@ def await_agreement(site: Site, faults: Sequence[Fault], title: str, seconds: fl
         if time.monotonic() - began > seconds:
             print(f"DISAGREED {title}: {disagreement}; {seen}")
             raise AssertionError(f"{seconds:.0f} s after {title}, {disagreement}; {seen}")
+        time.sleep(1)
     print(f"FIGURE {title}: {time.monotonic() - began:.1f} s; {seen.health} {seen.cause}")
 
 
