@@ -9,14 +9,17 @@ import os
 import socket
 import ssl
 import subprocess
+import threading
+import time
 from collections.abc import Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import closing
 from dataclasses import dataclass, field
 from enum import IntEnum
 from http.client import HTTPConnection, HTTPException
+from itertools import pairwise
 
-TIMEOUT = 3
+TIMEOUT = 5
 LARGE = 200_000
 """Bytes of a large page."""
 _PADDING = 1280
@@ -117,3 +120,39 @@ def visit(applications: Applications) -> Visit:
     with ThreadPoolExecutor(sum(map(len, applications.values()))) as pool:
         sent = {name: [pool.submit(request.failure) for request in requests] for name, requests in applications.items()}
     return Visit({name: [answer.result() for answer in answers] for name, answers in sent.items()})
+
+
+class Watch:
+    """Sends a request at a steady rate while it is open, whether or not the last one has ended."""
+
+    def __init__(self, request: Page | Database, interval: float) -> None:
+        self._request, self._interval = request, interval
+        self._sent: list[tuple[float, Future[str]]] = []
+        self._closing = threading.Event()
+        self._sender = threading.Thread(target=self._send)
+
+    def __enter__(self) -> Watch:
+        self._sender.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._closing.set()
+        self._sender.join()
+
+    @property
+    def requests(self) -> int:
+        return len(self._sent)
+
+    @property
+    def failed(self) -> int:
+        return sum(bool(answer.result()) for _, answer in self._sent)
+
+    @property
+    def away(self) -> float:
+        """The seconds from each failed request to the next request."""
+        return sum(later - sent for (sent, answer), (later, _) in pairwise(self._sent) if answer.result())
+
+    def _send(self) -> None:
+        with ThreadPoolExecutor(64) as pool:
+            while not self._closing.wait(self._interval):
+                self._sent.append((time.monotonic(), pool.submit(self._request.failure)))

@@ -1,0 +1,63 @@
+"""When a run has finished, the first request is served, and its figures are those that the client has seen."""
+
+from __future__ import annotations
+
+import json
+from contextlib import ExitStack
+from typing import Any
+
+import pytest
+
+from tests.health.client import Harm, Visit, Watch
+from tests.health.documents import NAME
+from tests.health.site import Site
+
+pytestmark = [pytest.mark.long, pytest.mark.timeout(1800)]
+
+SECONDS, SHARE = 2.5, 0.2
+"""How far the figures may differ, because the two ask at other moments, and a database only once a second."""
+
+
+def judged_run(site: Site, *words: str) -> dict[str, Watch]:
+    """Run a command beside the client, compare their figures, and give the client's by application."""
+    watches = {name: Watch(site.pages[name][0], 0.2) for name in ("web", "plain", "front", "back", "blog")}
+    watches |= {name: Watch(database, 0.5) for name, database in site.databases.items()}
+    with ExitStack() as stack:
+        for watch in watches.values():
+            stack.enter_context(watch)
+        report = site.run(*words, "--json", timeout=1200)
+        first = site.visit()
+    costs = json.loads(report.splitlines()[-1])["costs"]
+    compared = [(cost_of(name, costs), watch) for name, watch in watches.items()]
+    for cost, watch in compared:
+        print(f"FIGURE {cost}; client: {watch.failed} of {watch.requests} failed, away {watch.away:.1f} s")
+    assert first.harm == Harm.NONE, first
+    assert [cost["name"] for cost, watch in compared if not agrees(cost, watch)] == []
+    return watches
+
+
+def cost_of(application: str, costs: list[Any]) -> Any:
+    matching = [cost for cost in costs if application in cost["name"]]
+    assert len(matching) == 1, f"{application} in {costs}"
+    return matching[0]
+
+
+def agrees(cost: Any, watch: Watch) -> bool:
+    shares = cost["failed"] / cost["requests"], watch.failed / watch.requests
+    is_as_long = abs(cost["away"] - watch.away) <= max(SECONDS, SHARE * watch.away)
+    return bool(cost["answers"] and is_as_long and abs(shares[0] - shares[1]) <= SHARE)
+
+
+def test_the_first_visit_after_the_first_up_is_served(deployed: tuple[Site, Visit]) -> None:
+    _, first = deployed
+    assert first.harm == Harm.NONE, first
+
+
+def test_a_new_version(site: Site) -> None:
+    watches = judged_run(site, "up", site.declare("2"), "--yes")
+    assert [name for name in ("front", "back", "sql", "store") if watches[name].failed] == []
+
+
+@pytest.mark.parametrize(("machine", "away"), [("box", "blog"), ("alpha/gateway-1", "web"), ("alpha/kube-3", "back")])
+def test_a_reboot(site: Site, machine: str, away: str) -> None:
+    assert judged_run(site, "action", f"{NAME}/{machine}", "reboot", "--yes")[away].failed
