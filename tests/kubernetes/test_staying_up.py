@@ -185,8 +185,8 @@ def test_nothing_is_replaced_while_the_server_is_cut_off_or_evicted_without_a_co
                 time.sleep(CONTROL_PLANE_SECONDS)
             time.sleep(CUT_OFF_SECONDS - CONTROL_PLANE_SECONDS)
         site.told("recovery", began)
-    (incident, *later), (objection,) = site.events_since(began, "incident"), site.events_since(began, "repair")
-    assert "down" not in [each["health"] for each in later]
+    (incident, *_), (objection,) = site.events_since(began, "incident"), site.events_since(began, "repair")
+    assert len(site.events_since(began, "recovery")) == 1
     print(f"FIGURE told after {incident['time'] - began:.0f} s: {incident['text']}; {objection['text']}")
     assert (site.events_since(began, "task"), requests.failures, site.kubectl(*pods)) == ([], [], before)
 

@@ -67,6 +67,8 @@ NOT_READY = false("NodesReady", "NodesNotReady", "kube-2: Kubelet stopped postin
 NO_VOTE = false("EtcdHealthy", "MembersDown", "not healthy: kube-2; 2 of 3 voters healthy, 2 needed")
 NO_NETWORK = ConditionStatus("NetworkReady", "Unknown", "CannotLook", "kube-2 does not answer")
 EXPIRED = false("HostCertificatesValid", "Expired", "a.example.org: the certificate expired")
+STOPPED = false("DaemonsRunning", "Stopped", "kube-2: kubelet is stopped; run `systemctl start kubelet` there")
+FULL = false("DisksHaveRoom", "NearlyFull", "kube-2: the disk of /var has 1 GiB of 20 GiB left; remove files")
 CRASHING = web(lacking("web-1: CrashLoopBackOff"), kube_1=False)
 
 
@@ -82,6 +84,9 @@ CRASHING = web(lacking("web-1: CrashLoopBackOff"), kube_1=False)
             faults(alpha(NOT_READY, off="kube-2"), web(ConditionStatus("Ready", "True"), kube_2=True)),
             faults(alpha(NOT_READY, off="kube-2"), web(lacking(), kube_2=False)),
         ),
+        (faults(alpha(STOPPED)), faults(alpha(STOPPED, off="kube-2"))),
+        (faults(alpha(FULL)), faults(alpha(replace(FULL, message=FULL.message.replace("1 GiB", "9 MiB"))))),
+        (faults(extras("Job shop/mail-29984900 has failed")), faults(extras("Job shop/mail-29984901 has failed"))),
         (faults(trouble="no answer in 10 s"), faults(trouble="refused")),
     ],
 )
@@ -109,6 +114,12 @@ def test_one_fault_keeps_its_keys(before: list[Fault], after: list[Fault]) -> No
             faults(alpha(replace(EXPIRED, message=f"{EXPIRED.message}; b.example.org: the certificate expired"))),
             "b.example.org",
         ),
+        (
+            faults(alpha(STOPPED)),
+            faults(alpha(false("DaemonsRunning", "Hung", f"kube-2: containerd hangs; restart it; {STOPPED.message}"))),
+            "containerd",
+        ),
+        (faults(extras("port 80: refused")), faults(extras("port 80, port 81: refused")), "port 81"),
         (faults(extras("Secret a differs")), faults(extras("Secret a differs, Service b is missing")), "Service b"),
     ],
 )
@@ -129,3 +140,17 @@ def test_an_outage_does_not_end_by_going_out_of_sight(blind: list[Fault]) -> Non
     alarms.look(faults(box("wiki")), 0)
     news = alarms.look(blind, 1)
     assert news and (news.health, news.ended) == ("down", ())
+
+
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [
+        (faults(alpha(FULL)), faults(alpha(NOT_READY, off="kube-2"))),
+        (faults(alpha(), web(lacking(), kube_1=False, kube_2=True)), faults(alpha(), CRASHING)),
+    ],
+)
+def test_a_fault_does_not_end_by_getting_worse(before: list[Fault], after: list[Fault]) -> None:
+    alarms = Alarms(0)
+    alarms.look(before, 0)
+    news = alarms.look(after, 1)
+    assert news and news.began and news.ended == ()
