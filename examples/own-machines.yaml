@@ -10,6 +10,7 @@ provider:
 components:
   - kind: KubernetesCluster
     name: alpha
+    # alerts: {webhook: {file: ~/alerts.url}}   # be told of outages; the file has a URL, as of ntfy or Slack
     version: '1.36'
     control_plane: {count: 1}         # 1, 3 or 5
     workers: {count: 0}               # with 0, the control planes run the pods

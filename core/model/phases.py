@@ -162,11 +162,12 @@ class Phase(Enum):
     CINDER = _Row("cinder", _COMPONENT, _S.ADDONS, "storage class cinder", _T.PRUNES)
     VOLUME_SNAPSHOTS = _Row("snapshots", _COMPONENT, _S.ADDONS, "snapshots of volumes", _T.PRUNES)
     OCTAVIA = _Row("octavia", _COMPONENT, _S.ADDONS, "load balancers of Octavia", _T.PRUNES)
-    ACME_OBJECTS = _Row("acme", _COMPONENT, _S.ADDONS, "host names for ACME")
-    ACME_AGENT = _Row("acme-agent", _MACHINE, _S.ADDONS, "ACME agent")
+    ACME_OBJECTS = _Row("acme", _COMPONENT, _S.ADDONS, "objects for certificates and alerts")
+    ACME_AGENT = _Row("acme-agent", _MACHINE, _S.ADDONS, "agent for certificates and alerts")
 
     DOCKER_ENGINE = _Row("engine", _MACHINE, _S.DOCKER, "Docker Engine", _T.RESTARTS)
     LIVENESS_CHECKS = _Row("liveness", _MACHINE, _S.DOCKER, "liveness checks")
+    ALERTS_AGENT = _Row("alerts-agent", _MACHINE, _S.DOCKER, "agent for alerts")
     DOCKER_NETWORK = _Row("network", _COMPONENT, _S.DOCKER, "network of the containers", _T.RESTARTS)
 
     BIND_VOLUMES = _Row("volumes", _COMPONENT, _S.VOLUMES, "bind volumes to their data", _T.SAFEGUARDS)
@@ -208,6 +209,7 @@ class Phase(Enum):
     SERVED_BY_GATEWAYS = _Row("published", _APP, _S.APPLICATIONS, "reachable from outside")
     OPEN_PORTS = _Row("open-ports", _COMPONENT, _S.APPLICATIONS, "open ports in the cloud")
     HOST_CERTIFICATES = _Row("host-certificates", _COMPONENT, _S.APPLICATIONS, "certificates of host names")
+    ALERT_TARGETS = _Row("alert-targets", _MACHINE, _S.APPLICATIONS, "checks for alerts")
     FINISH_HOOK = _Row("finished", _APP, _S.APPLICATIONS, "final installation hook")
     RECREATE_POD = _Row("recreate-pod", _APP, _S.APPLICATIONS, "recreate the pod")
     RESTART_CONTAINERS = _Row("restart-containers", _APP, _S.APPLICATIONS, "restart containers")

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import re
+from urllib.parse import urlsplit
+
 from core.model.parsing.encoding import EncodingError, decode_text
 from core.model.schema.secret import SecretReference
 from core.store.surroundings import read_named_file, surroundings
@@ -26,6 +29,23 @@ def read_secret(reference: SecretReference) -> str:
     if not text.strip():
         raise Refusal(f"the secret in {source} is empty", fix="store the secret there and try again")
     return text
+
+
+def read_secret_url(reference: SecretReference) -> str:
+    """Read a secret that is a URL. Raises `Refusal` as `read_secret` does, and if it is none."""
+    url = read_secret(reference).strip()
+    if not _is_url(url):
+        source = reference.file or f"variable {reference.env}"
+        fix = "store one address there that begins with https:// or http://, in ASCII and without spaces"
+        raise Refusal(f"the secret in {source} is not a URL", fix=fix)
+    return url
+
+
+def _is_url(text: str) -> bool:
+    try:
+        return bool(re.fullmatch("https?://[!-~]+", text) and urlsplit(text).hostname and urlsplit(text).port != 0)
+    except ValueError:
+        return False
 
 
 def read_secret_bytes(reference: SecretReference) -> bytes:

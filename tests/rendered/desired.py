@@ -117,9 +117,9 @@ def _add_cluster(desired: Desired, context: EnvironmentContext, cluster: Cluster
     cluster_steps(cluster, partial(context.machine_spec, blueprint.cluster))
     _add_etcd(desired, blueprint)
     _add_network(desired, blueprint)
-    if acme := blueprint.cluster.acme:
+    if blueprint.cluster.has_duties:
         for node in blueprint.layout.control_planes:
-            desired.states[node.name].append(agent_state(blueprint, node, acme))
+            desired.states[node.name].append(agent_state(blueprint, node, context.name))
     desired.versions |= blueprint.versions
     desired.certificates += cluster_leaves()
     desired.certificates += [leaf for node in blueprint.layout.nodes for leaf in node_leaves(blueprint, node)]

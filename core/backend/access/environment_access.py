@@ -163,6 +163,12 @@ class EnvironmentAccess:
         """The SSH access to a machine."""
         return (await self._with_machines(ref)).machine_access.access(name)
 
+    async def relieve_alerts(self, environment: str, webhook: str) -> None:
+        """Tell the machines that post alerts to this webhook that the caller does it for now."""
+        from core.environment.alerts.marks import mark_served
+
+        await mark_served(await self._environment(environment), webhook)
+
     async def _with_machines(self, ref: ClusterRef) -> EnvironmentContext:
         """The environment; raises `Refusal` if Gondolier did not create its cluster."""
         if ref.context:

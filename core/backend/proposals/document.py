@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
@@ -32,6 +33,9 @@ _COMMENTS = {
     "applications": "an example; replace it with yours",
     **dict.fromkeys(("pod_cidr", "service_cidr", "container_cidr"), _OTHER_RANGE),
 }
+_ALERTS_HINT = (
+    "    # alerts: {webhook: {file: ~/alerts.url}}   # be told of outages; the file has a URL, as of ntfy or Slack\n"
+)
 _BLOCKS = ("components", "machines", "applications")
 _COMMENT_COLUMN = 36
 
@@ -65,7 +69,13 @@ def document_text(request: ProposalRequest, site: Site) -> str:
     components = components if site.busy else _with_example(components, request)
     data = {"environment": request.environment, "protected": True, "provider": provider, "components": components}
     comments = {name: text for name, text in _COMMENTS.items() if not (text == _OTHER_RANGE and (name,) in settings)}
-    return "".join(_commented(data, comments | ({"machines": "one for each Docker host"} if request.docker else {})))
+    text = "".join(_commented(data, comments | ({"machines": "one for each Docker host"} if request.docker else {})))
+    return text if "alerts" in components[0] else _with_alerts_hint(text)
+
+
+def _with_alerts_hint(text: str) -> str:
+    """The hint follows the first component's kind and name."""
+    return re.sub(r"(?m)^components:\n.*\n.*\n", lambda head: head[0] + _ALERTS_HINT, text, count=1)
 
 
 def _cluster(request: ProposalRequest, site: Site) -> Data:

@@ -29,6 +29,7 @@ from core.engine.events import Event, StepReported
 from core.engine.lock import live_holder, require_no_active_run
 from core.engine.run import Run
 from core.engine.witness import NO_WITNESS, Witness
+from core.environment.alerts.marks import marking_run
 from core.environment.context import EnvironmentContext
 from core.environment.costs.witness import Visitors
 from core.environment.machine_ownership import refuse_destruction, refuse_foreign_machines
@@ -187,9 +188,10 @@ class ForegroundRuns:
                 text = record.document or dump(document)
                 # The environment's name, typed or given with --yes, accepts all that is lost with it.
                 run = destruction(context, text, check)
-                outcome = await self._follow(
-                    run, printer, entry, CONSENT_NOT_REQUIRED, simulated=context.cloud.simulated
-                )
+                async with marking_run(context):
+                    outcome = await self._follow(
+                        run, printer, entry, CONSENT_NOT_REQUIRED, simulated=context.cloud.simulated
+                    )
         if outcome.good:
             return replace(outcome, message=forget(self._records, environment))
         return outcome
@@ -208,9 +210,10 @@ class ForegroundRuns:
         published ports answer.
         """
         consent = with_requirement(self._records, context.name, consent)
-        return await self._follow(
-            run, printer, entry, consent, simulated=context.cloud.simulated, witness=Visitors(context)
-        )
+        async with marking_run(context):
+            return await self._follow(
+                run, printer, entry, consent, simulated=context.cloud.simulated, witness=Visitors(context)
+            )
 
     async def _follow(
         self,

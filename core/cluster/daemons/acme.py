@@ -1,4 +1,7 @@
-"""The ACME agent and lego on a control plane, and the objects through which the agents work."""
+"""The agent with a cluster's duties on a control plane, and the objects through which the agents work.
+
+Its unit, folders, certificate and lease are named for its first duty, ACME.
+"""
 
 from __future__ import annotations
 
@@ -6,12 +9,12 @@ import hashlib
 import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict, replace
-from functools import cache
-from pathlib import Path
 
 import yaml
 
 from core.cluster.agent.gondolier_acme.settings import CHALLENGES, NAME, PORT, Settings
+from core.cluster.agent.gondolier_alarms import settings as alerts
+from core.cluster.daemons.duties import alerts_file, program_state
 from core.cluster.daemons.gateway import balancer_addresses
 from core.cluster.daemons.system_objects import LABELS, Manifest
 from core.cluster.spec.blueprint import Blueprint, pair_files, render, secret_file, unit_file
@@ -27,12 +30,15 @@ PACKAGES = ("python3", "openssl", "ca-certificates")
 
 _UNIT = f"{NAME}.service"
 _PROGRAMS = f"/usr/local/lib/{NAME}"
-_LEGO, _PACKAGE = f"{_PROGRAMS}/lego", f"{_PROGRAMS}/gondolier_acme"
+_LEGO, _FORMER_PACKAGE = f"{_PROGRAMS}/lego", f"{_PROGRAMS}/gondolier_acme"
 _FOLDER, _PAIR = "/etc/kubernetes/acme", "/etc/kubernetes/pki/acme"
-_AUTHORITY, _KEY, _RESOLVERS = (f"{_FOLDER}/{name}" for name in ("directory.crt", "account.key", "resolv.conf"))
+_OPTIONAL = _SETTINGS, _ALERTS, _AUTHORITY, _KEY, _RESOLVERS = tuple(
+    f"{_FOLDER}/{name}" for name in ("settings.json", "alerts.json", "directory.crt", "account.key", "resolv.conf")
+)
+_OF_ALERTS = (alerts.FOLDER, f"/var/lib/private/{NAME}/ledger.json")
 
-WITHOUT_AGENT = replace(stopped_units(_UNIT), absent=(_PROGRAMS, _FOLDER, f"{_PAIR}.crt", f"{_PAIR}.key"))
-"""The desired state of a control plane whose cluster no longer has `acme`."""
+WITHOUT_AGENT = replace(stopped_units(_UNIT), absent=(_PROGRAMS, _FOLDER, f"{_PAIR}.crt", f"{_PAIR}.key", *_OF_ALERTS))
+"""The desired state of a control plane whose cluster has no duty any more."""
 
 
 def account_name(acme: Acme) -> str:
@@ -44,44 +50,52 @@ def account_name(acme: Acme) -> str:
     return hashlib.sha256(f"{acme.directory} {acme.email} {key_id}".encode()).hexdigest()[:16]
 
 
-def agent_state(blueprint: Blueprint, node: Node, acme: Acme) -> DesiredState:
-    """The desired state of the ACME agent on a control plane.
+def agent_state(blueprint: Blueprint, node: Node, environment: str) -> DesiredState:
+    """The desired state of the agent on a control plane.
 
     It runs without privileges, and resolves names as pods do.
     """
-    cluster, credentials = blueprint.cluster, tuple(_credentials(blueprint, node, acme))
+    cluster, credentials = blueprint.cluster, tuple(_credentials(blueprint, node, environment))
     servers = "".join(f"nameserver {server}\n" for server in cluster.nameservers)
     resolvers = [File(_RESOLVERS, servers.encode())] if servers else []
-    proxy = proxy_settings(cluster.http_proxy, cluster.no_proxy)
+    proxy, program = proxy_settings(cluster.http_proxy, cluster.no_proxy), program_state(_PROGRAMS)
     unit = unit_file(_UNIT, programs=_PROGRAMS, credentials=credentials, resolvers=resolvers, proxy=proxy)
-    files = {file.path: file for file in (*_modules(), *credentials, *resolvers, unit)}
+    files = {file.path: file for file in (*program.files, *credentials, *resolvers, unit)}
+    unused = (*(() if cluster.acme else (_LEGO,)), *(() if cluster.alerts else _OF_ALERTS))
     state = DesiredState(
         packages=PACKAGES,
-        directories=(Directory(_PROGRAMS), Directory(_PACKAGE), Directory(_FOLDER, 0o700)),
-        binaries=(Binary(_LEGO, "lego", blueprint.versions["lego"], "lego"),),
+        directories=(
+            *program.directories,
+            Directory(_FOLDER, 0o700),
+            *[Directory(alerts.FOLDER)] * bool(cluster.alerts),
+        ),
+        binaries=(Binary(_LEGO, "lego", blueprint.versions["lego"], "lego"),) if cluster.acme else (),
         files=tuple(files.values()),
-        absent=tuple(path for path in (_AUTHORITY, _KEY, _RESOLVERS) if path not in files),
+        absent=(*(path for path in _OPTIONAL if path not in files), *unused, _FORMER_PACKAGE),
         units=(Unit(_UNIT, reads=tuple(files)),),
     )
     return blueprint.versioned(state)
 
 
-def _credentials(blueprint: Blueprint, node: Node, acme: Acme) -> Iterator[File]:
-    machine, external = (node.name, blueprint.address(node), blueprint.server(node), _LEGO), acme.external_account
-    settings = Settings(*machine, acme.directory, acme.email, account_name(acme), external.key_id if external else "")
-    yield File(f"{_FOLDER}/settings.json", f"{json.dumps(asdict(settings), indent=2)}\n".encode())
+def _credentials(blueprint: Blueprint, node: Node, environment: str) -> Iterator[File]:
+    cluster = blueprint.cluster
     yield File(f"{_FOLDER}/ca.crt", blueprint.authority("ca"))
     yield from pair_files(_PAIR, blueprint.pair(f"acme-{node.name}"))
+    if cluster.acme:
+        yield from _acme_files(blueprint, node, cluster.acme)
+    if cluster.alerts:
+        planes = {plane.name: blueprint.address(plane) for plane in blueprint.layout.control_planes}
+        yield alerts_file(_ALERTS, cluster.alerts, (environment, cluster.name, node.name), planes)
+
+
+def _acme_files(blueprint: Blueprint, node: Node, acme: Acme) -> Iterator[File]:
+    machine, external = (node.name, blueprint.address(node), blueprint.server(node), _LEGO), acme.external_account
+    settings = Settings(*machine, acme.directory, acme.email, account_name(acme), external.key_id if external else "")
+    yield File(_SETTINGS, f"{json.dumps(asdict(settings), indent=2)}\n".encode())
     if acme.ca:
         yield File(_AUTHORITY, read_authorities(acme.ca, "the issuer"))
     if external:
         yield secret_file(_KEY, read_secret(external.key).encode())
-
-
-@cache
-def _modules() -> tuple[File, ...]:
-    modules = sorted((Path(__file__).parents[1] / "agent/gondolier_acme").glob("*.py"))
-    return tuple(File(f"{_PACKAGE}/{module.name}", module.read_bytes()) for module in modules)
 
 
 def gateway_addresses(blueprint: Blueprint) -> dict[str, str]:
@@ -92,10 +106,15 @@ def gateway_addresses(blueprint: Blueprint) -> dict[str, str]:
 
 def acme_objects(hosts: Sequence[str], gateways: Mapping[str, str]) -> list[Manifest]:
     """The objects for these host names, beginning with the Secret of the records."""
-    text = render(
-        "acme.yaml.j2", name=NAME, group=ACME_AGENTS, port=PORT, path=CHALLENGES, hosts=hosts, gateways=gateways
-    )
-    objects: list[Manifest] = list(yaml.safe_load_all(text))
+    return _objects("acme.yaml.j2", name=NAME, port=PORT, path=CHALLENGES, hosts=hosts, gateways=gateways)
+
+
+def alerts_objects() -> list[Manifest]:
+    return _objects("alerts.yaml.j2", name=alerts.NAME, lease=NAME)
+
+
+def _objects(template: str, **values: object) -> list[Manifest]:
+    objects: list[Manifest] = list(yaml.safe_load_all(render(template, group=ACME_AGENTS, **values)))
     for metadata in (manifest["metadata"] for manifest in objects):
         metadata["labels"] = metadata.get("labels", {}) | LABELS
     return objects

@@ -11,7 +11,7 @@ from datetime import datetime
 
 from core.api.health import HOST_CERTIFICATES_VALID
 from core.api.status import ConditionStatus
-from core.cluster.agent.gondolier_acme.schedule import Status, statuses_in
+from core.cluster.agent.gondolier_acme.schedule import Status, problem_of, statuses_in
 from core.cluster.agent.gondolier_acme.settings import CONFIG_MAP, LEASE, NAME, PORT
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.acme import account_name
@@ -87,22 +87,7 @@ def judge(host: str, status: Status, addresses: Collection[str], now: float) -> 
     tense = "expired on" if status.ends <= now else "is valid until"
     fact = f"the certificate {tense} {_date(status.ends)}" if status.ends else "no certificate yet"
     text = ": ".join(filter(None, (host, fact, _cause(host, status, addresses))))
-    return Finding(status, _reason(status, now), redact(clean_line(text)))
-
-
-def _reason(status: Status, now: float) -> str:
-    """The condition's reason for a certificate's status, or "" if all is well.
-
-    lego renews when about a third of the lifetime is left, so an earlier error is a failed check, not a failed renewal.
-    """
-    if not status.ends:
-        return {"Unresolved": "Unresolved", "Failed": "OrderFailed"}.get(status.state, "NotIssued")
-    left = (status.ends - now) / max(status.ends - status.starts, 1)
-    if left <= 0:
-        return "Expired"
-    if left < 1 / 3 and (status.error or status.state == "NoRoute"):
-        return "RenewalFailed"
-    return "EndingSoon" if left < 1 / 10 else ""
+    return Finding(status, problem_of(status, now), redact(clean_line(text)))
 
 
 def _cause(host: str, status: Status, addresses: Collection[str]) -> str:

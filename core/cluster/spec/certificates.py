@@ -75,7 +75,7 @@ def node_leaves(blueprint: Blueprint, node: Node) -> tuple[Leaf, ...]:
     ]
     if node.is_control_plane:
         leaves.append(_api_leaf(blueprint, node))
-        if blueprint.cluster.acme:
+        if blueprint.cluster.has_duties:
             leaves.append(Leaf(f"acme-{node.name}", "ca", f"{ACME_AGENTS}:{node.name}", ACME_AGENTS))
     if node.is_gateway:
         leaves.append(Leaf(f"gateway-{node.name}", "ca", f"gondolier:gateway:{node.name}", GATEWAYS))

@@ -17,11 +17,14 @@ release() {
     [ -n "$keep_mark" ] || rm -f /etc/gondolier/owner.json
 }
 
-systemctl disable --now gondolier-liveness 2>/dev/null
-rm -f /etc/systemd/system/gondolier-liveness.service
+for unit in gondolier-alerts gondolier-liveness; do
+    systemctl disable --now "$unit" 2>/dev/null
+    rm -f "/etc/systemd/system/$unit.service"
+done
+rm -rf /etc/gondolier/alerts.json /var/lib/gondolier-alerts
 # On a Docker host, containerd, HAProxy and etcd are the machine's own. Only a node's mark names an authority.
 if [ ! -d /etc/kubernetes/network ] && ! grep -qs '"authority": "[0-9a-f]' /etc/gondolier/owner.json; then
-    release gondolier-liveness
+    release gondolier-alerts gondolier-liveness
     exit
 fi
 
@@ -69,4 +72,4 @@ rm -rf /etc/NetworkManager/conf.d/gondolier.conf /etc/haproxy/haproxy.cfg /etc/k
     /etc/cni/net.d/10-gondolier.conflist /etc/gondolier/gateway.json /etc/gondolier/pki /etc/gondolier/balancer /var/lib/etcd/data \
     /var/lib/kubelet /var/lib/gondolier-gateway /etc/calico/calicoctl.cfg /var/lib/calico /var/lib/cni /run/flannel /etc/gondolier/keepalived.conf
 rm -rf /etc/gondolier/fence.nft /var/lib/gondolier-acme /var/lib/private/gondolier-acme
-release $units containerd gondolier-liveness
+release $units containerd gondolier-alerts gondolier-liveness

@@ -55,7 +55,7 @@ def required_downloads(context: EnvironmentContext, extra_images: tuple[str, ...
         downloads.packages.update(cluster_downloads.PACKAGES, *(group.packages for group in blueprint.cluster.groups))
         runtime, registry = blueprint.cluster.runtime, blueprint.cluster.registry
         downloads.packages.update(cri_dockerd.PACKAGES if runtime == "docker" else ())
-        downloads.packages.update(acme.PACKAGES if blueprint.cluster.acme else ())
+        downloads.packages.update(acme.PACKAGES if blueprint.cluster.has_duties else ())
         for image in pod_images(context, cluster, extra_images):
             downloads.add_image(runtime, image, registry, cluster.name)
         for image in network_images(blueprint):

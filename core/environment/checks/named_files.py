@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from functools import partial
 
 from pydantic import BaseModel
 
@@ -10,12 +11,12 @@ from core.cluster.spec.trusted_authorities import read_authorities
 from core.model.base import BaseComponent, own_fields
 from core.model.environment import Environment
 from core.model.schema.api_server import Oidc
-from core.model.schema.duties import Acme
+from core.model.schema.duties import Acme, Alerts
 from core.model.schema.env_values import SecretValue
 from core.model.schema.machine_settings import FileSecret
 from core.model.schema.registry import Registry
 from core.model.schema.secret import SecretReference
-from core.store.secrets import read_secret, read_secret_bytes
+from core.store.secrets import read_secret, read_secret_bytes, read_secret_url
 from core.support.errors import Refusal
 
 
@@ -43,6 +44,8 @@ def _readers(part: object, skipped: tuple[type, ...]) -> Iterator[Callable[[], o
         yield lambda: read_secret_bytes(part)
     elif isinstance(part, SecretReference):
         yield lambda: read_secret(part)
+    elif isinstance(part, Alerts):
+        yield from (partial(read_secret_url, url) for url in (part.webhook, part.heartbeat) if url)
     elif isinstance(part, BaseModel):
         if isinstance(part, BaseComponent):
             yield from _readers([SecretValue.model_validate(fields) for _, fields in part.references()], skipped)
@@ -52,9 +55,6 @@ def _readers(part: object, skipped: tuple[type, ...]) -> Iterator[Callable[[], o
             yield lambda: read_authorities(authority, "the issuer")
         for name in own_fields(part):
             yield from _readers(getattr(part, name), skipped)
-    elif isinstance(part, dict):
-        for value in part.values():
-            yield from _readers(value, skipped)
-    elif isinstance(part, list | tuple):
-        for value in part:
+    elif isinstance(part, dict | list | tuple):
+        for value in part.values() if isinstance(part, dict) else part:
             yield from _readers(value, skipped)

@@ -109,7 +109,7 @@ def packages(context: HostContext) -> tuple[str, ...]:
         check_mirror(context.host.registry.mirror, context.release, context.node.name)
     machine = context.machines.get(context.node.name)
     relayed = machine is not None and machine.user != "root"
-    needed = PACKAGES + AGENT_PACKAGES if relayed or has_liveness(context.host) else PACKAGES
+    needed = PACKAGES + AGENT_PACKAGES if relayed or has_liveness(context.host) or context.host.alerts else PACKAGES
     return tuple(name for name in needed if name != _ENGINE or not context.has_docker_ce)
 
 

@@ -19,6 +19,7 @@ from core.api.status import (
 from core.cluster.daemons.docker_engine import cgroup_parent, smaller_mtu
 from core.cluster.health.conditions import CHECK_TIMEOUT
 from core.engine.step import Step
+from core.environment.alerts.docker_agent import agent_steps
 from core.environment.applications.endpoints import record_endpoints
 from core.environment.applications.variables import value_sources
 from core.environment.cloud_network import ports_steps, published_ports
@@ -48,6 +49,7 @@ def _steps_of_host(context: EnvironmentContext, host: HostContext) -> list[Step]
     return [
         *host_volume_steps(context, host),
         *machine_steps(host, partial(context.machine_spec, host.host)),
+        *agent_steps(host),
         *host_steps(docker_context(context, host)),
         *ports_steps(context, host.component, lambda: published_ports(context, [host.component])),
     ]

@@ -48,8 +48,8 @@ def mirror(site: Site) -> bool:
     return bool(site.cluster.blueprint.cluster.registry.mirror)
 
 
-def acme(site: Site) -> bool:
-    return site.cluster.blueprint.cluster.acme is not None
+def duties(site: Site) -> bool:
+    return site.cluster.blueprint.cluster.has_duties
 
 
 def forced_drains(site: Site) -> bool:

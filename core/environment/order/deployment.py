@@ -199,7 +199,7 @@ DEPLOYMENT_RULES = (
     Rule(P.ACME_AGENT, REQUIRES, (P.ACME_OBJECTS, P.SSH),
          "An agent must know the home's certificates before it orders new ones."),
     Rule(P.ACME_AGENT, REQUIRES, (P.CONTROL_PLANE, P.POD_NETWORK),
-         "On a slow line or a small machine, the node's own daemons come first.", when=when.acme),
+         "On a slow line or a small machine, the node's own daemons come first.", when=when.duties),
 
     # Nodes that leave
     Rule(P.DRAIN, REQUIRES, P.DELETE_MACHINE, "Nodes leave one after another.", pairs=sequences.leaving_nodes),
@@ -292,6 +292,12 @@ DEPLOYMENT_RULES = (
     Rule(P.HOST_CERTIFICATES, REQUIRES, (P.ACME_OBJECTS, Only(P.PUBLISH, of.host_names), P.OPEN_PORTS),
          "The authority must reach the host names."),
     Rule(P.HOST_CERTIFICATES, AFTER, Only(P.ACME_AGENT, on.reachable), "Any one agent can order them all."),
+
+    # Alerts
+    Rule(P.ALERTS_AGENT, REQUIRES, P.DOCKER_ENGINE, "The agent needs Python, and asks the engine."),
+    Rule(P.ALERT_TARGETS, REQUIRES, (P.ACME_AGENT, P.ALERTS_AGENT), "The agent's step makes the targets' folder."),
+    Rule(P.ALERT_TARGETS, AFTER, (P.CLUSTER_HEALTHY, P.MANIFESTS, P.RELEASE_READY, P.OPEN_PORTS, P.ENDPOINTS,
+         P.SERVED_BY_GATEWAYS), "The checks need the published ports, and begin when all should answer."),
 
     # Components and roles that have left the document
     Rule((P.CONFIRM_REMOVAL, P.DELETE_MACHINE), REQUIRES, P.MOVE_VOLUMES,

@@ -11,6 +11,7 @@ from core.cluster.nodes.spreading import spread_step
 from core.cluster.updates.displaced import displaced_workloads
 from core.engine.plan import PlannedStep, plan
 from core.engine.step import Graph, Step
+from core.environment.alerts.targets import target_steps
 from core.environment.applications.workload_contexts import workload_contexts
 from core.environment.backups.volumes.restore_request import VolumeRestore
 from core.environment.backups.volumes.restore_steps import volume_restore_steps
@@ -81,6 +82,7 @@ async def declared_steps(context: EnvironmentContext) -> list[Step]:
         *addons.steps,
         *volumes.steps,
         *fence_steps(context),
+        *target_steps(context),
         *former_roles_steps(context, components),
     ]
 

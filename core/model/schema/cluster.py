@@ -10,7 +10,7 @@ from pydantic import AfterValidator, BeforeValidator, Field
 from core.model.base import BaseComponent, Boolean, Declared, Integer, invalid_value
 from core.model.schema.api_server import Api
 from core.model.schema.daemons import Daemons
-from core.model.schema.duties import Acme
+from core.model.schema.duties import Acme, Alerts
 from core.model.schema.instance import Instance
 from core.model.schema.name_patterns import NamePattern
 from core.model.schema.node_groups import ControlPlane, Gateways, NodeGroup, Pool, Workers
@@ -127,6 +127,7 @@ class KubernetesCluster(BaseComponent):
     repair: Repair | None = Field(None, description="a mapping with after, pause, per_day, exempt; {} for the defaults")
     addons: Addons = Field(Addons(), description="a mapping with metrics, storage, ingress, cinder, octavia")
     acme: Acme | None = Field(None, description="a mapping with email, directory, ca, external_account")
+    alerts: Alerts | None = Field(None, description="a mapping with webhook, format, heartbeat")
     pod_cidr: PodNetwork = Field(default_factory=lambda fields: POD_NETWORKS[fields["network"]])
     service_cidr: ServiceNetwork = SERVICE_NETWORKS[0]
     instance: Instance = Field(Instance(), description="a mapping with flavor, image, key_pair, availability_zone")
@@ -136,6 +137,11 @@ class KubernetesCluster(BaseComponent):
     @property
     def groups(self) -> tuple[NodeGroup, ...]:
         return self.control_plane, self.workers, *self.pools, self.gateways
+
+    @property
+    def has_duties(self) -> bool:
+        """Whether the control planes run the elected service."""
+        return bool(self.acme or self.alerts)
 
     def extra_roles(self, role: Role = "control-plane") -> tuple[Role, ...]:
         """The additional roles of a group's machines: control planes act as workers or gateways if their count is 0."""

@@ -8,6 +8,7 @@ from pydantic import Field
 
 from core.model.base import BaseComponent, Boolean
 from core.model.schema.container import Application
+from core.model.schema.duties import Alerts
 from core.model.schema.instance import Instance
 from core.model.schema.machine_settings import Files, Modules, Packages, Sysctls, Units
 from core.model.schema.registry import Registry
@@ -35,6 +36,7 @@ class DockerStandaloneHost(BaseComponent):
     container_cidr: ServiceNetwork = "172.29.240.0/24"
     bridge_cidr: ServiceNetwork | None = None
     instance: Instance = Field(Instance(), description="a mapping with flavor, image, key_pair, availability_zone")
+    alerts: Alerts | None = Field(None, description="a mapping with webhook, format, heartbeat")
     packages: Packages = ()
     sysctls: Sysctls = Field(default_factory=dict)
     modules: Modules = ()

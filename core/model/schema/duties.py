@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-from pydantic import Field
+from typing import Self
 
-from core.model.base import Declared
+from pydantic import Field, model_validator
+
+from core.model.base import Declared, invalid_value
 from core.model.schema.api_server import IssuerUrl
 from core.model.schema.secret import ALLOWED, SecretReference
 from core.model.schema.strings import FilePath, Line
+from core.support.chat_formats import FORMATS, Format
 
 LETS_ENCRYPT = "https://acme-v02.api.letsencrypt.org/directory"
 
@@ -29,3 +32,19 @@ class Acme(Declared):
     directory: IssuerUrl = LETS_ENCRYPT
     ca: FilePath | None = Field(None, description="the path of a PEM file with the directory's certificate authority")
     external_account: ExternalAccount | None = Field(None, description="a mapping with key_id, key")
+
+
+class Alerts(Declared):
+    """Where the machines themselves report. Each secret is a URL, since whoever knows it can post there."""
+
+    webhook: SecretReference | None = Field(None, description=ALLOWED)
+    format: Format | None = Field(None, description=f"one of {', '.join(FORMATS)}")
+    heartbeat: SecretReference | None = Field(None, description=ALLOWED)
+
+    @model_validator(mode="after")
+    def _has_receiver(self) -> Self:
+        if not (self.webhook or self.heartbeat):
+            raise invalid_value("a mapping with webhook, heartbeat or both")
+        if self.format and not self.webhook:
+            raise invalid_value("a format only beside a `webhook`")
+        return self

@@ -129,9 +129,11 @@ async def mkdir(call: Call) -> int:
 
 @command("touch")
 async def touch(call: Call) -> int:
-    """Creates empty files, unless they exist or -c is given."""
+    """Creates empty files, or sets the time of those that exist; with -c it does nothing."""
     for path in () if "-c" in call.arguments else call.arguments:
-        if not call.machine.files.exists(path):
+        if call.machine.files.exists(path):
+            call.machine.files.touch(path, call.machine.clock())
+        else:
             call.machine.files.write(path, b"")
     return 0
 

@@ -4,49 +4,20 @@ from __future__ import annotations
 
 import asyncio
 import json
-import re
 
+from core.simulator.machine.visiting import answer_of
 from core.simulator.network.routes import objects_of_cluster, pod_at
 from core.simulator.shell.calls import Call, read_lines
 from core.simulator.shell.scripts import script
-from core.support.visitor import REFUSED, SILENT, Answer, Request
-
-
-class _Page(bytearray):
-    """Collects what a handler writes."""
-
-    def write(self, data: bytes) -> None:
-        self.extend(data)
-
-    async def drain(self) -> None:
-        pass
-
-    def close(self) -> None:
-        pass
+from core.support.visitor import Request
 
 
 @script(r"# Sends harmless requests, as a visitor would\.")
 async def visit(call: Call, text: str) -> int:
     """Sends the requests of standard input along the machine's routes; simulated applications have no TLS."""
     requests = [Request(*fields) for fields in json.loads(await call.stdin.read())]
-    call.out(json.dumps(await asyncio.gather(*(_answer(call, request) for request in requests))))
+    call.out(json.dumps(await asyncio.gather(*(answer_of(call.machine, request) for request in requests))))
     return 0
-
-
-async def _answer(call: Call, request: Request) -> Answer:
-    handler = call.world.route(call.machine, request.address, request.port)
-    if handler is None or request.path is None:
-        return Answer("" if handler else REFUSED)
-    reader, page = asyncio.StreamReader(), _Page()
-    reader.feed_data(f"GET {request.path} HTTP/1.1\r\n\r\n".encode())
-    reader.feed_eof()
-    try:
-        async with asyncio.timeout(request.timeout):
-            await handler(reader, page)
-    except TimeoutError:
-        return Answer(SILENT)
-    status = re.match(rb"HTTP/1\.1 (\d{3})", page)
-    return Answer(status=int(status[1])) if status else Answer("closed without an answer")
 
 
 @script(r"# Sends packets from pods\.")

@@ -66,6 +66,7 @@ def load_rules(sources: Mapping[str, bytes]) -> Rules:
         with tempfile.TemporaryDirectory() as folder:
             (Path(folder) / name).mkdir()
             for file, source in sources.items():
+                (Path(folder) / name / file).parent.mkdir(exist_ok=True)
                 (Path(folder) / name / file).write_bytes(source)
             _import_from(folder, name)
     return cast("Rules", sys.modules[name])

@@ -140,6 +140,11 @@ voters-down:
   components: [{<<: *planes, control_plane: {count: 1}}]
   etcd_down: [control-3, control-5]
 
+alerts:
+  about: A cluster of one machine and a Docker host get `alerts`.
+  before: [{<<: *one, acme: null}, *shop, *box]
+  components: [{<<: *one, acme: null, alerts: &alerts {webhook: {env: HOOK}}}, *shop, {<<: *box, alerts: *alerts}]
+
 first-custom-network:
   about: A cluster of two machines, whose pod network is a manifest, is deployed for the first time.
   components: [{<<: *one, network: none, acme: null, workers: {count: 1}}, *definitions]

@@ -8,11 +8,13 @@ from collections.abc import Mapping
 from tests.server.bodies import CLUSTER, Files, Part, body, chart, config_map, in_cluster, secret
 from tests.server.canaries.birds import canary
 
+_URLS = ("env:WEBHOOK", "env:HEARTBEAT")
 SENT = (
     *("env:POD", "file:/sent/pod", "env:PARAMETER", "env:CONTAINER", "env:VALUE", "env:CHART_LOGIN"),
     *("env:REGISTRY", "env:LOGIN", "env:MIRROR", "env:ACME", "file:/sent/ca", "env:MACHINE_FILE", "env:SUDO"),
+    *_URLS,
 )
-"""The secrets that are sent to the server; no machine of the simulator needs the last."""
+"""The secrets that are sent to the server; no machine of the simulator needs that for `sudo`."""
 
 WRITTEN = (
     *("inline Secret", "Secret in a file", "inline value", "value in a file", "custom object"),
@@ -74,6 +76,7 @@ class Documents:
         self.canaries = {place: canary(name, place) for place in (*SENT, *WRITTEN)}
         key = f"-----BEGIN PRIVATE KEY-----\n{self.canaries['file:/sent/ca']}\n-----END PRIVATE KEY-----\n"
         self.secrets = {name: self.canaries[name] for name in SENT} | {"file:/sent/ca": key + ca}
+        self.secrets |= {name: f"https://alerts.invalid/{self.canaries[name]}" for name in _URLS}
 
     def deployed(self, *, written: str = "inline Secret", **changed: Part | None) -> Part:
         """The body that deploys it, without its secrets; `changed` components replace those of their names."""
@@ -93,6 +96,7 @@ class Documents:
         }
         account = {"key_id": "k", "key": reference("env:ACME")}
         acme = {"email": "u@a.invalid", "directory": "https://a.invalid", "ca": "/sent/ca", "external_account": account}
+        alerts = {"alerts": {"webhook": reference("env:WEBHOOK"), "heartbeat": reference("env:HEARTBEAT")}}
         variables = {"A": value("env:POD"), "B": value("file:/sent/pod"), "C": {"kind": "generated"}}
         cache = {"name": "cache", "catalogue": "redis", "parameters": {"password": reference("env:PARAMETER")}}
         container = {
@@ -114,12 +118,13 @@ class Documents:
             {"path": "/etc/written", "content": bird["file of a machine"], "mode": "0640"},
         ]
         return {
-            "alpha": CLUSTER | {"registry": registry, "acme": acme, "control_plane": {"files": files}},
+            "alpha": CLUSTER | alerts | {"registry": registry, "acme": acme, "control_plane": {"files": files}},
             "raw": in_cluster("KubernetesManifest", "raw", manifests=objects, files=["raw.yaml"]),
             "shop": in_cluster("HelmRelease", "shop", chart="shop", values=values, values_files=["values.yaml"]),
             "private": self.remote(f"{self._source}/{self.name}", "env:CHART_LOGIN"),
             "web": in_cluster("KubernetesPod", "web", replicas=1, applications=[_site(env=variables)]),
-            "box": {"kind": "DockerStandaloneHost", "name": "box", "applications": [container, cache], "files": files},
+            "box": {"kind": "DockerStandaloneHost", "name": "box", "applications": [container, cache], "files": files}
+            | alerts,
         }
 
     def _files(self) -> dict[str, Mapping[str, str]]:

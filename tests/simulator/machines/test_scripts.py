@@ -116,6 +116,7 @@ def test_the_list_of_commands_is_complete() -> None:
         "cluster/plan/steps.py": 2,
         "cluster/updates/draining.py": 2,
         "environment/access/cleanup.py": 2,
+        "environment/alerts/marks.py": 1,
         "environment/backups/volumes/freezing.py": 3,
         "environment/backups/volumes/restore_steps.py": 1,
         "environment/steps/docker_images.py": 2,
@@ -168,9 +169,12 @@ async def test_retiring_a_machine_removes_its_daemons(link: Connection, machine:
 def test_the_simulator_removes_the_same_paths_as_the_retire_script() -> None:
     from core.simulator.commands import node_cleanup
 
-    of_docker, *of_all = [tuple(paths.split()) for paths in re.findall(r"rm -rf (.*)", RETIRE.replace("\\\n", ""))]
+    of_alerts, of_docker, *of_all = [
+        tuple(paths.split()) for paths in re.findall(r"rm -rf (.*)", RETIRE.replace("\\\n", ""))
+    ]
     units = re.search(r'units="(.*?)"', RETIRE, re.DOTALL)
     assert units is not None
+    assert of_alerts == node_cleanup._OF_ALERTS
     assert of_docker == node_cleanup._OF_DOCKER_NODES
     assert {path for paths in of_all for path in paths} == set(node_cleanup._REMOVED_PATHS)
     assert tuple(units[1].split()) == node_cleanup._UNITS

@@ -43,6 +43,7 @@ def file(path: str, **fields: Any) -> dict[str, Any]:
 
 _LOGIN = {"username": "u", "password": {"env": "WORD"}}
 _EVERYTHING = {
+    "alerts": {"webhook": {"env": "HOOK"}},
     "http_proxy": "http://proxy.test:3128",
     "registry": {"mirror": "https://mirror.test", "mirror_login": _LOGIN, "credentials": _LOGIN | {"server": "r.test"}},
 }
@@ -61,6 +62,7 @@ _WATCHED = {"name": "site", "image": "nginx:1.29", "liveness": {"kind": "tcp", "
 )
 def test_all_that_a_deployment_renders_is_refused(component: dict[str, Any], monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("WORD", "sesame")
+    monkeypatch.setenv("HOOK", "https://hook.test")
     quirks = Quirks(network_manager=True, interface="eth0", mtu=1500)
     desired = collect(json.loads(document(component | _EVERYTHING, "nspawn")), lambda _: quirks)
     state = combine([state for states in desired.states.values() for state in states])

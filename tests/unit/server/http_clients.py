@@ -44,7 +44,7 @@ OF_THE_SERVER: dict[str, Requester] = {
 CLIENTS: dict[str, Requester] = {
     **OF_THE_SERVER,
     "download": _download,
-    "webhook": lambda server: webhook._post(Webhook(url=server.url), 1, b"{}"),
+    "webhook": lambda server: webhook._post(Webhook(url=server.url), 1, "{}"),
     "issuer": lambda server: Provider.discover(server.url, None),
     "oidc": lambda server: asyncio.to_thread(oidc._send, Request(server.url), server.tls()),
 }

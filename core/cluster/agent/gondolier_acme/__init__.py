@@ -1,4 +1,4 @@
-"""The ACME agent: it runs on each control plane, where the elected one has lego order and renew certificates.
+"""The duty of the elected control plane to have lego order and renew certificates, and the election itself.
 
 It needs only the standard library of Python 3.10.
 """

@@ -18,7 +18,6 @@ from .records import Record, Records, certificate_name, in_secret, merged, secre
 from .schedule import PAUSES, Status, next_attempt, next_check, statuses_in
 from .settings import CONFIG_MAP, ENDPOINTS, JSON, RECORDS, SECRETS, Settings
 
-TICK = 2.0
 INTERVAL = 30.0
 """Seconds between two passes while the ConfigMap stays the same: the audit log records each read of a Secret."""
 
@@ -45,19 +44,25 @@ class Machine(Protocol):
 class Agent:
     """Once `stopping` is set, it finishes the order at hand and begins no other."""
 
-    def __init__(self, settings: Settings, api: Api, machine: Machine, log: Callable[[str], None] = print) -> None:
-        self.stopping = threading.Event()
+    pause = 2.0
+
+    def __init__(
+        self,
+        settings: Settings,
+        api: Api,
+        machine: Machine,
+        log: Callable[[str], None] = print,
+        *,
+        lease: Lease | None = None,
+        stopping: threading.Event | None = None,
+    ) -> None:
+        self.stopping = stopping or threading.Event()
         self._settings, self._api, self._machine, self._log = settings, api, machine, log
-        self._lease = Lease(api, settings.node)
+        self._lease = lease or Lease(api, settings.node)
         self._records = machine.load()
         self._data: JSON = {}
         self._statuses: dict[str, Status] = {}
         self._merge_at = self._pass_at = 0.0
-
-    def run(self) -> None:
-        while not self.stopping.is_set():
-            self.tick()
-            self.stopping.wait(TICK)
 
     def tick(self) -> None:
         """Do what is due; what fails stays due."""

@@ -46,6 +46,21 @@ def statuses_in(data: JSON, account: str) -> dict[str, Status]:
     return {host: Status(**fields) for host, fields in statuses.items() if fields["account"] == account}
 
 
+def problem_of(status: Status, now: float) -> str:
+    """What is wrong with a certificate, as the reason of a condition, or "" if all is well.
+
+    lego renews when about a third of the lifetime is left, so an earlier error is a failed check, not a failed renewal.
+    """
+    if not status.ends:
+        return {"Unresolved": "Unresolved", "Failed": "OrderFailed"}.get(status.state, "NotIssued")
+    left = (status.ends - now) / max(status.ends - status.starts, 1)
+    if left <= 0:
+        return "Expired"
+    if left < 1 / 3 and (status.error or status.state == "NoRoute"):
+        return "RenewalFailed"
+    return "EndingSoon" if left < 1 / 10 else ""
+
+
 def next_check(status: Status) -> float:
     """When lego next decides on a renewal, by the authority's renewal information or a fraction of the lifetime."""
     return status.checked + _within_lifetime(status, 6 * HOUR)

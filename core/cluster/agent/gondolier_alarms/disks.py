@@ -1,0 +1,16 @@
+"""Turns disks that are nearly full into faults."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from core.support.disk_space import Disk, disk_problem
+
+from .settings import Targets
+from .window import Fault
+
+
+def disk_faults(node: str, disks: Iterable[Disk], targets: Targets) -> list[Fault]:
+    """At most one fault for a machine, so that it stays the same whoever measures."""
+    problems = [problem for disk in disks if (problem := disk_problem(disk, targets.kubelets.get(node)))]
+    return [Fault(f"disk {node}", "degraded", f"{node}: {problems[0]}")] if problems else []

@@ -1,0 +1,38 @@
+"""The answer that a harmless request from a machine gets."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+
+from core.simulator.machine.machine import Machine
+from core.support.visitor import REFUSED, SILENT, Answer, Request
+
+
+class _Page(bytearray):
+    """Collects what a handler writes."""
+
+    def write(self, data: bytes) -> None:
+        self.extend(data)
+
+    async def drain(self) -> None:
+        pass
+
+    def close(self) -> None:
+        pass
+
+
+async def answer_of(machine: Machine, request: Request) -> Answer:
+    handler = machine.world.route(machine, request.address, request.port)
+    if handler is None or request.path is None:
+        return Answer("" if handler else REFUSED)
+    reader, page = asyncio.StreamReader(), _Page()
+    reader.feed_data(f"GET {request.path} HTTP/1.1\r\n\r\n".encode())
+    reader.feed_eof()
+    try:
+        async with asyncio.timeout(request.timeout):
+            await handler(reader, page)
+    except TimeoutError:
+        return Answer(SILENT)
+    status = re.match(rb"HTTP/1\.1 (\d{3})", page)
+    return Answer(status=int(status[1])) if status else Answer("closed without an answer")

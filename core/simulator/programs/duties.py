@@ -1,0 +1,194 @@
+"""The service with a document's duties. It is Gondolier's real one, in a world without public DNS and authorities.
+
+Nothing leaves that world: a call of a webhook or a heartbeat address is a line in the machine's journal.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import math
+import threading
+from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
+from http.client import HTTPSConnection
+from typing import Any, TypeVar
+from urllib.parse import urlsplit
+
+from core.simulator.addresses import host_of, socket_url
+from core.simulator.errors import MachineError
+from core.simulator.gateway.rules import load_rules
+from core.simulator.gateway.watching import client_context
+from core.simulator.machine.machine import Machine
+from core.simulator.machine.program import Context, program
+from core.simulator.machine.visiting import answer_of
+from core.support.disk_space import Disk
+from core.support.visitor import Answer, Request
+
+T = TypeVar("T")
+
+_ON_NODES, _ON_HOSTS = "/usr/local/lib/gondolier-acme", "/usr/local/lib/gondolier-alerts"
+_FOLDER, _HOST_SETTINGS = "/etc/kubernetes/acme", "/etc/gondolier/alerts.json"
+_KEYS = (f"{_FOLDER}/ca.crt", "/etc/kubernetes/pki/acme.crt", "/etc/kubernetes/pki/acme.key")
+_EXPORTS = b"""
+from .gondolier_acme.agent import Agent, Settings
+from .gondolier_acme.api import AnyApi, Api, Election, Lease
+from .gondolier_alarms.alerts import Alerts, Settings as AlertSettings
+from .gondolier_alarms.cluster import Cluster
+from .gondolier_alarms.docker import DockerHost
+"""
+_TICK = 1.0
+
+
+class _Offline:
+    """The view of a machine on which no name resolves, so that lego never runs."""
+
+    def __init__(self) -> None:
+        self._records: object = {}
+
+    def load(self) -> object:
+        return self._records
+
+    def save(self, records: object) -> None:
+        self._records = records
+
+    def resolve(self, host: str) -> list[str]:
+        return []
+
+    def is_reached(self, host: str, gateway: str = "") -> bool:
+        return False
+
+
+class _Watched:
+    """A machine for the duty that sends alerts, which calls from its own thread."""
+
+    def __init__(self, context: Context, ledger: str) -> None:
+        self._context, self._machine, self._ledger = context, context.machine, ledger
+        self._loop = asyncio.get_running_loop()
+
+    def log(self, text: str) -> None:
+        self._loop.call_soon_threadsafe(self._context.log, text)
+
+    def now(self) -> float:
+        return self._machine.clock()
+
+    def read(self, path: str) -> str:
+        return self._machine.files.text(path)
+
+    def age(self, path: str) -> float:
+        entry = self._machine.files.entry(path)
+        return self._machine.clock() - entry.modified if entry else math.inf
+
+    def load(self) -> str:
+        return self.read(self._ledger)
+
+    def save(self, ledger: str) -> None:
+        async def write() -> None:
+            self._machine.files.write(self._ledger, ledger)
+
+        try:
+            self._on_loop(write())
+        except MachineError as error:
+            raise OSError(str(error)) from error
+
+    def disks(self, paths: Sequence[str]) -> list[Disk]:
+        return [_disk(self._machine, tuple(paths))]
+
+    def visit(self, requests: Sequence[Request]) -> list[Answer]:
+        return [self._on_loop(answer_of(self._machine, request)) for request in requests]
+
+    def is_alive(self, address: str) -> bool:
+        return (peer := self._context.world.machine_at(address)) is not None and peer.powered
+
+    def call(self, url: str, body: bytes | None, headers: Mapping[str, str]) -> int:
+        self.log("simulated: GET of the heartbeat" if body is None else f"simulated: POST {body.decode()}")
+        return 200
+
+    def _on_loop(self, work: Coroutine[Any, Any, T]) -> T:
+        return asyncio.run_coroutine_threadsafe(work, self._loop).result(timeout=10)
+
+
+class _Kubelet:
+    """The summary of a machine's kubelet."""
+
+    def __init__(self, machine: Machine | None) -> None:
+        self._machine = machine
+
+    def get(self, path: str) -> dict[str, Any]:
+        if self._machine is None or not self._machine.units.is_active("kubelet"):
+            raise ConnectionRefusedError
+        disk = _disk(self._machine, ())
+        sizes = {"capacityBytes": disk.size, "availableBytes": disk.free}
+        return {"node": {"fs": sizes | {"inodes": disk.inodes, "inodesFree": disk.free_inodes}}}
+
+
+def _disk(machine: Machine, paths: tuple[str, ...]) -> Disk:
+    size = machine.record.spec.disk
+    return Disk(paths, size, 0 if machine.world.faults.active("disk-full", machine) else size * 9 // 10, 0, 0)
+
+
+@program("core.cluster.agent.duties", "gondolier_acme")
+class Duties:
+    """Runs each duty in a thread, because their requests block. Earlier releases installed only `gondolier_acme`."""
+
+    def __init__(self, context: Context) -> None:
+        self._context, self._files = context, context.machine.files
+        self._tasks: list[asyncio.Task[None]] = []
+
+    async def start(self) -> None:
+        """Load the duties from the machine and start them."""
+        duties = self._of_host() if "alerts" in self._context.unit else self._of_control_plane()
+        self._tasks = [self._context.machine.spawn(_run(duty), "a duty") for duty in list(duties)]
+
+    async def stop(self) -> None:
+        for task in self._tasks:
+            task.cancel()
+
+    def _of_host(self) -> Iterator[Any]:
+        self._context.require_files(_HOST_SETTINGS)
+        package = self._load(f"{_ON_HOSTS}/core/cluster/agent", _EXPORTS)
+        settings = package.AlertSettings(**json.loads(self._files.text(_HOST_SETTINGS)))
+        machine = _Watched(self._context, "/var/lib/gondolier-alerts/ledger.json")
+        engine = str(self._context.machine.ports.sockets.get("/run/docker.sock"))
+        yield package.Alerts(settings, machine, package.DockerHost(settings, machine, engine), machine.log)
+
+    def _of_control_plane(self) -> Iterator[Any]:
+        self._context.require_files(*_KEYS)
+        if self._context.argv[-1] == "gondolier_acme":
+            package = self._load(f"{_ON_NODES}/gondolier_acme", b"from .agent import Agent, Api, Settings")
+        else:
+            package = self._load(f"{_ON_NODES}/core/cluster/agent", _EXPORTS)
+        machine, account = _Watched(self._context, "/var/lib/private/gondolier-acme/ledger.json"), ""
+        if text := self._files.text(f"{_FOLDER}/settings.json"):
+            settings = package.Settings(**json.loads(text))
+            account = settings.account
+            yield package.Agent(settings, package.Api(self._connector(settings.server)), _Offline(), machine.log)
+        if text := self._files.text(f"{_FOLDER}/alerts.json"):
+            yield from self._alerting(package, package.AlertSettings(**json.loads(text)), machine, account)
+
+    def _alerting(self, package: Any, settings: Any, machine: _Watched, account: str) -> Iterator[Any]:
+        addresses, world = {settings.node: "", **settings.control_planes}.values(), self._context.world
+        api = package.AnyApi([package.Api(self._connector(f"https://{address}:6443")) for address in addresses])
+        yield (election := package.Election(package.Lease(api, settings.node)))
+        site = package.Cluster(settings, machine, election, lambda at: _Kubelet(world.machine_at(at)), account)
+        yield package.Alerts(settings, machine, site, machine.log)
+
+    def _load(self, folder: str, exports: bytes) -> Any:
+        self._context.require_files(folder)
+        paths = (path for path, entry in self._files.tree(folder) if entry.kind == "f")
+        sources = {path.removeprefix(f"{folder}/"): self._files.read(path) or b"" for path in paths}
+        return load_rules(sources | {"__init__.py": exports})
+
+    def _connector(self, url: str) -> Callable[[], HTTPSConnection]:
+        tls = client_context(*(self._files.read(path) or b"" for path in _KEYS))
+        # From the machine's own address, so that the connection does not count as use of the world.
+        server, source = urlsplit(socket_url(url)).netloc, (host_of(self._context.machine.address), 0)
+        return lambda: HTTPSConnection(server, timeout=10, source_address=source, context=tls)
+
+
+async def _run(duty: Any) -> None:
+    try:
+        while True:
+            await asyncio.to_thread(duty.tick)
+            await asyncio.sleep(_TICK)
+    finally:
+        getattr(duty, "stopping", threading.Event()).set()
