@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Literal
 
 from core.machines.ssh.connection import Connection
 from core.machines.unit_difference import RUNNING
+from core.support.disk_space import Disk
 from core.support.errors import Trouble, Unreachable
 
 if TYPE_CHECKING:
@@ -46,17 +47,6 @@ class Daemon:
     endpoint: Endpoint | None = None
     report: str = ""
     is_optional: bool = False
-
-
-@dataclass(frozen=True, slots=True)
-class Disk:
-    """A file system with those of the requested paths that it holds; sizes are in bytes. Some count no inodes."""
-
-    paths: tuple[str, ...]
-    size: int
-    free: int
-    inodes: int
-    free_inodes: int
 
 
 @dataclass(frozen=True, slots=True)

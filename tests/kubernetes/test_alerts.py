@@ -97,6 +97,8 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
     home = tmp_path_factory.mktemp("home")
     images = ("pause", "coredns", "calico-node", "calico-cni", "calico-kube-controllers", "nginx")
     serve = ["ip", "netns", "exec", WIRE.namespace, ntfy.ensure(), "serve", f"--listen-http={NTFY}"]
+    # The tests poll more often than ntfy allows a visitor.
+    serve += [f"--visitor-request-limit-exempt-hosts={WIRE.host_address}"]
     with registry_running(WIRE, images) as registry, running(serve, home / "ntfy.log"):
         (lab := Lab(home, registry)).configure()
         (home / "site.yaml").write_text(document(lab))

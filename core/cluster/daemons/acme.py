@@ -35,7 +35,7 @@ _FOLDER, _PAIR = "/etc/kubernetes/acme", "/etc/kubernetes/pki/acme"
 _OPTIONAL = _SETTINGS, _ALERTS, _AUTHORITY, _KEY, _RESOLVERS = tuple(
     f"{_FOLDER}/{name}" for name in ("settings.json", "alerts.json", "directory.crt", "account.key", "resolv.conf")
 )
-_OF_ALERTS = (alerts.FOLDER, f"/var/lib/private/{NAME}/ledger.json")
+_OF_ALERTS = (alerts.FOLDER, alerts.LEDGER_OF_NODES)
 
 WITHOUT_AGENT = replace(stopped_units(_UNIT), absent=(_PROGRAMS, _FOLDER, f"{_PAIR}.crt", f"{_PAIR}.key", *_OF_ALERTS))
 """The desired state of a control plane whose cluster has no duty any more."""

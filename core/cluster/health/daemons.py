@@ -42,7 +42,7 @@ def _towards_api(blueprint: Blueprint, node: Node) -> Iterator[Daemon]:
         yield Daemon(API_SERVER, Endpoint(API_PORT))
         yield Daemon("kube-controller-manager.service", Endpoint(10257, host=host))
         yield Daemon("kube-scheduler.service", Endpoint(10259, host=host))
-        yield from [Daemon("gondolier-acme.service")] if blueprint.cluster.acme else []
+        yield from [Daemon("gondolier-acme.service")] if blueprint.cluster.has_duties else []
     elif blueprint.has_api_balancer:
         yield Daemon("gondolier-balancer.service")
 

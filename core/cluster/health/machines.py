@@ -9,8 +9,9 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 
 from core.api.health import DAEMONS_RUNNING, DISKS_HAVE_ROOM, MACHINES_ANSWER, NONE_ANSWERS
 from core.api.status import ConditionStatus
-from core.machines.vitals import Ailment, Disk, Vitals
+from core.machines.vitals import Ailment, Vitals
 from core.providers.machine_context import MachineContext, Node
+from core.support.disk_space import Disk
 from core.support.errors import Unreachable
 
 _AILMENTS: dict[Ailment, str] = {

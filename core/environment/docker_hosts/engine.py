@@ -82,9 +82,10 @@ def has_liveness(host: DockerStandaloneHost) -> bool:
 
 def host_daemons(host: DockerStandaloneHost) -> list[Daemon]:
     """The daemons that a host has to run."""
-    liveness = ["gondolier-liveness.service"] if has_liveness(host) else []
+    agents = ["gondolier-liveness.service"] if has_liveness(host) else []
+    agents += ["gondolier-alerts.service"] if host.alerts else []
     # Without a unit for containerd, the engine starts one itself.
-    return [Daemon(CONTAINERD, is_optional=True), *map(Daemon, (DOCKER, *liveness, *MachineSettings.of(host).units))]
+    return [Daemon(CONTAINERD, is_optional=True), *map(Daemon, (DOCKER, *agents, *MachineSettings.of(host).units))]
 
 
 def liveness_state() -> DesiredState:

@@ -12,7 +12,6 @@ from core.cluster.context import ETCD_STARTED, ClusterContext
 from core.cluster.daemons.kubelet import kubelet_configuration
 from core.cluster.etcd.quorum_recovery import refuse_lost_quorum
 from core.cluster.health.conditions import CHECK_TIMEOUT, api_unavailable, observe_cluster
-from core.cluster.health.disks import disk_problem
 from core.cluster.health.emergency_access import emergency_notices
 from core.cluster.health.host_certificates import host_certificate_conditions
 from core.cluster.health.impact import impact_of
@@ -20,12 +19,13 @@ from core.cluster.health.machines import answer_conditions, daemon_conditions, d
 from core.cluster.health.node_status import pressure_warnings
 from core.cluster.health.topology import INGRESS, has_ingress_class, read_topology
 from core.engine.step import Step
+from core.environment.alerts.condition import with_alerts
 from core.environment.context import EnvironmentContext
 from core.environment.kinds.addon_conditions import addon_conditions
 from core.environment.kinds.probing import with_causes, with_reboots
 from core.environment.restricted_deployment import Restriction
-from core.machines.vitals import Disk
 from core.model.schema.cluster import KubernetesCluster
+from core.support.disk_space import Disk, disk_problem
 from core.support.errors import Refusal, Trouble, Unknown
 from core.workloads.pods.context import WorkloadContext
 
@@ -47,7 +47,8 @@ class ClusterKind:
 
     async def probe(self, context: EnvironmentContext, component: KubernetesCluster) -> ComponentStatus:
         cluster = context.clusters[component.name]
-        status = await with_reboots(context, cluster, cluster.blueprint.layout.nodes, _probe_cluster(cluster))
+        probe = with_alerts(context, component, cluster.blueprint.layout.control_planes, _probe_cluster(cluster))
+        status = await with_reboots(context, cluster, cluster.blueprint.layout.nodes, probe)
         nodes = tuple(replace(node, answers=node.name in context.facts) for node in status.nodes)
         status = replace(status, conditions=(*status.conditions, *emergency_notices(cluster)), nodes=nodes)
         return with_causes(status, tuple(_machine_conditions(cluster, status)))

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from core.api.status import ComponentStatus, ConditionStatus
-from core.cluster.health.disks import disk_problem
 from core.cluster.health.machines import answer_conditions, daemon_conditions, disk_conditions
 from core.engine.step import Change, Step
+from core.environment.alerts.condition import with_alerts
 from core.environment.applications.variables import VariableChanges
 from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts.steps import all_host_steps, host_status, probe_host
@@ -15,6 +15,7 @@ from core.environment.kinds.probing import with_causes, with_reboots
 from core.environment.restricted_deployment import Restriction
 from core.model.phases import Phase
 from core.model.schema.docker_host import DockerStandaloneHost
+from core.support.disk_space import disk_problem
 from core.workloads.pods.context import WorkloadContext
 
 _CHANGING = (
@@ -58,7 +59,8 @@ class DockerHostKind:
 
     async def probe(self, context: EnvironmentContext, component: DockerStandaloneHost) -> ComponentStatus:
         host = context.hosts[component.name]
-        status = await with_reboots(context, host, [host.node], probe_host(host))
+        probe = with_alerts(context, component, [host.node], probe_host(host))
+        status = await with_reboots(context, host, [host.node], probe)
         answers = answer_conditions(host, [host.node], is_seen=False) if host.exists(host.node) else ()
         disks = disk_conditions(host.vitals, lambda _, disk: disk_problem(disk))
         return with_causes(status, (*answers, *daemon_conditions(host.vitals, context.name), *disks))

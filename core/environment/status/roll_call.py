@@ -11,7 +11,6 @@ from functools import partial
 
 from core.cluster.context import ClusterContext
 from core.cluster.health.daemons import node_daemons
-from core.cluster.health.disks import HOST_PATHS, NODE_PATHS
 from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts.engine import host_daemons
 from core.environment.host_context import HostContext
@@ -22,6 +21,7 @@ from core.machines.ssh.connection import Connection
 from core.machines.ssh.silence import RollCall, Silent
 from core.machines.vitals import Vitals, examine
 from core.providers.machine_context import MachineContext, Node, host_facts
+from core.support.disk_space import HOST_PATHS, NODE_PATHS
 from core.support.errors import Trouble, Unreachable
 
 _KNOCK_DELAY = 0.5

@@ -115,6 +115,19 @@ async def test_the_duties_come_and_go_apart_and_outlive_new_keys(site: Inventory
     assert calls(machine, "POST") == []
 
 
+@pytest.mark.parametrize(("kind", "name"), [("alpha", "kube-1"), ("box", "box")])
+async def test_the_status_says_that_a_receiver_refuses_or_nobody_sends(
+    site: InventoryLab, monkeypatch: pytest.MonkeyPatch, kind: str, name: str
+) -> None:
+    monkeypatch.setattr(duties._Watched, "call", lambda *_: 404)
+    [machine], lab = await site.machines(name), site.home("ada")
+    await deploy(lab, declare(site, machine, kind))
+    await lab.until(lambda status: any(each.type == "AlertsDelivered" for each in status.conditions), kind)
+    assert (await lab.condition("AlertsDelivered", kind))[1].startswith("`alerts.heartbeat` fails: HTTP 404")
+    await machine.units.stop(unit := {"alpha": "gondolier-acme", "box": "gondolier-alerts"}[kind])
+    assert f"{unit} is stopped" in (await lab.condition("DaemonsRunning", kind))[1]
+
+
 async def test_a_released_host_keeps_no_address_and_one_that_is_no_url_is_refused(
     site: InventoryLab, monkeypatch: pytest.MonkeyPatch
 ) -> None:

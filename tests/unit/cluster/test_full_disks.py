@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 
 from core.cluster.daemons.reserved_resources import disk_thresholds
-from core.cluster.health.disks import NODE_PATHS, disk_problem
 from core.cluster.spec.blueprint import Quirks
-from core.machines.vitals import Disk
+from core.cluster.volumes.local import ROOTS
+from core.support.disk_space import NODE_PATHS, Disk, disk_problem
 
 GIB = 2**30
 SHARED = disk_thresholds(Quirks(shared_disk=True))
@@ -46,3 +46,7 @@ def test_the_message_has_the_figures() -> None:
 def test_inodes_run_out_too() -> None:
     texts = [disk_problem(Disk(NODE_PATHS, GIB, GIB, 1000, free), {}) for free in (99, 100)]
     assert texts == ["the disk of / has 99 of 1000 inodes left, and the kubelet evicts pods below 50", ""]
+
+
+def test_the_disks_of_volumes_are_watched() -> None:
+    assert set(ROOTS) <= set(NODE_PATHS)

@@ -13,6 +13,9 @@ CONFIG_MAP = f"/api/v1/namespaces/kube-system/configmaps/{NAME}"
 
 FOLDER = f"/var/lib/{NAME}"
 TARGETS = f"{FOLDER}/targets.json"
+LEDGER_OF_HOSTS, LEDGER_OF_NODES = f"{FOLDER}/ledger.json", "/var/lib/private/gondolier-acme/ledger.json"
+"""Where the service's state directory is on each kind of machine."""
+
 RUN_MARK, SERVER_MARK = f"{FOLDER}/run", f"{FOLDER}/server"
 """Files that are touched again and again: during a run, and by a server that posts to the same webhook."""
 
