@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 _NOTICEABLE_SECONDS = 1.0
-_MOST_UNHARMED = 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,11 +40,11 @@ class Cost:
         return f"{self.name}: {count}{during}{slow}"
 
 
-def summarized(costs: Sequence[Cost]) -> list[Cost]:
+def summarized(costs: Sequence[Cost], most_unharmed: int = 3) -> list[Cost]:
     """The costs to show: the worst first, and many without harm as one."""
     harmed = sorted((cost for cost in costs if cost.is_harmed), key=lambda cost: (cost.answers, -cost.failed))
     others = [cost for cost in costs if not cost.is_harmed]
-    if len(others) > _MOST_UNHARMED:
+    if len(others) > most_unharmed:
         name = f"{len(others)} other ports" if harmed else f"{len(others)} ports"
         others = [Cost(name, "", sum(cost.requests for cost in others), 0)]
     return [*harmed, *others]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from tests.server.serving import Server
+from tests.server.serving import Api, Server
 from tests.simulator.home import Home
 from tests.simulator.terminal import left_on_screen, on_terminal
 
@@ -32,6 +32,15 @@ def test_the_costs_of_a_task_are_in_its_json_and_in_the_history(server: Server) 
     (cost,) = json.loads(home.run("action", "lab/web", "recreate-pod", "--json").splitlines()[-1])["costs"]
     assert (cost["name"], cost["answers"], cost["requests"] > 0) == ("web/site", True, True)
     assert home.json("history", "lab", str(home.json("history", "lab")[0]["number"]))["costs"] == [cost]
+
+
+def test_live_costs_come_under_a_name_that_earlier_clients_skip(admin: Api) -> None:
+    task = admin("POST", "/environments/lab/components/alpha/actions/reboot")
+    next(iter(admin.report(task)))
+    events = list(admin.events("/environments/lab/live-run"))
+    admin.ended(task)
+    measured = [event for event in events if event.data and event.data["event"] == "CostsMeasured"]
+    assert {(event.name, event.id) for event in measured} == {("costs", "")}
 
 
 def test_a_token_that_may_not_view_gets_the_lines(server: Server) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from core.api.home.events import summarized
 from core.api.status import EndpointStatus, strip_name
 from core.progress.addresses import owner_of, widest_endpoints
 from core.progress.run_view import RunView, StepView, cost_state
@@ -15,6 +16,8 @@ from tui.widgets.text import EMPTY, Line, Link, Span, Tone, format_count, wrap_t
 
 _MOST_STEPS = 8
 """How many running or failed steps are listed; their stages have the others."""
+
+_MANY_STAGES = 5
 
 _DEPLOYING = ("deploy", "scale-", "remove-node", "replace-node")
 """How the actions begin that a deployment continues."""
@@ -78,10 +81,12 @@ def _failures(run: RunView, width: int, glyphs: Glyphs) -> Iterator[Row]:
 
 
 def _costs(run: RunView, width: int, glyphs: Glyphs) -> Iterator[Row]:
-    for cost in run.costs[:_MOST_STEPS]:
+    # Below many stages, the room is needed for what the run waits for.
+    costs = summarized(run.costs, 1) if run.running and len(run.stages) > _MANY_STAGES else run.costs
+    for cost in costs[:_MOST_STEPS]:
         yield from map(Row, wrap_text((glyphs.mark(cost_state(cost)), Span(" ")), glyphs.fold(cost.text), width))
-    if len(run.costs) > _MOST_STEPS:
-        yield Row((Span(f"  and {len(run.costs) - _MOST_STEPS} more in the report", "dim"),))
+    if len(costs) > _MOST_STEPS:
+        yield Row((Span(f"  and {len(costs) - _MOST_STEPS} more in the report", "dim"),))
 
 
 def _step_rows(step: StepView, after: Line, tone: Tone, width: int, glyphs: Glyphs) -> Iterator[Row]:
