@@ -77,6 +77,8 @@ def _visits(context: EnvironmentContext, route: Route) -> dict[str, JSON]:
 
 
 def _eviction(cluster: ClusterContext, node: Node) -> JSON:
+    """A machine that does not answer is taken to be like the others, so that its death changes no file."""
     blueprint = cluster.blueprint
-    settings = kubelet_configuration(blueprint, node, blueprint.quirks.get(node.name, Quirks()))
+    quirks = blueprint.quirks.get(node.name) or next(iter(blueprint.quirks.values()), Quirks())
+    settings = kubelet_configuration(blueprint, node, quirks)
     return {name: settings[name] for name in _EVICTION if name in settings}

@@ -14,6 +14,7 @@ from core.engine.cost import summarized
 from core.engine.plan import describe_error
 from core.engine.step import Change, Report, Step
 from core.engine.witness import Show, Verdict
+from core.environment.alerts.marks import marking_run
 from core.environment.context import EnvironmentContext
 from core.environment.costs import awaiting
 from core.environment.costs.activity import Activity, activity_of
@@ -307,14 +308,14 @@ class Interlude:
     """The measurement of work that is no run, such as a backup; its `verdict` is there after the block."""
 
     def __init__(self, context: EnvironmentContext, report: Report) -> None:
-        self._visitors, self._report = Visitors(context), report
+        self._context, self._visitors, self._report = context, Visitors(context), report
         self.verdict = Verdict()
         self.impatient = asyncio.Event()
 
     @asynccontextmanager
     async def during(self, text: str) -> AsyncIterator[None]:
         """Measure the block, which `text` describes, and then wait for answers; after an error, only report."""
-        async with self._visitors.watching(self._report, lambda costs, awaited: None):
+        async with marking_run(self._context), self._visitors.watching(self._report, lambda costs, awaited: None):
             self._visitors.look()
             try:
                 async with self._visitors.during(Activity(text)):

@@ -80,7 +80,7 @@ def test_only_the_documents_workloads_count_and_only_if_they_want_replicas(world
     assert world.run(300) == []
     helm = {"meta.helm.sh/release-namespace": "shop", "meta.helm.sh/release-name": "shop"}
     world.lists[DEPLOYMENTS] = [deployment("cart", ready=0, labels={}, annotations=helm, namespace="shop")]
-    assert world.run(300) == ["site/alpha: down: shop/cart has no ready replica\nweb does not exist"]
+    assert world.run(300) == ["site/alpha: down: shop/cart has no ready replica\nalso: web does not exist"]
 
 
 @pytest.mark.parametrize("machine", ["kube-1", "worker"])
