@@ -18,7 +18,14 @@ SENT = {"InventoryMachine.sudo_password", "HelmRelease.login.password"}
 KEPT = {
     *("InventoryMachine.passphrase", "Bastion.passphrase", "Application.env", "Application.parameters"),
     *("Registry.mirror_login.password", "Registry.credentials.password"),
-    *("Registry.logins.password", "Kubeconfig.registry_logins.password", "MachineFile.secret", "ExternalAccount.key"),
+    *(
+        "Registry.logins.password",
+        "Kubeconfig.registry_logins.password",
+        "MachineFile.secret",
+        "ExternalAccount.key",
+        "Alerts.webhook",
+        "Alerts.heartbeat",
+    ),
 }
 """Add a field here only if no probe gives its secret to anybody; otherwise to `core.model.deliveries`."""
 
