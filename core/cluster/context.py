@@ -107,7 +107,8 @@ class ClusterContext(MachineContext):
         known = [node for node in control_planes if node.name in self.blueprint.addresses] or control_planes[:1]
         if sum(self.ailment(name, ETCD) not in _OUT for name in voters) < quorum(len(voters)):
             raise Unreachable("the API server cannot answer without etcd", where=self.name)
-        if living := [node for node in known if not self.is_out(node.name, API_SERVER)]:
+        # An API server uses only the etcd of its own machine.
+        if living := [node for node in known if not any(self.is_out(node.name, unit) for unit in (API_SERVER, ETCD))]:
             return living
         names = ", ".join(node.name for node in known)
         raise Unreachable(f"the API server does not answer on {names}", where=self.name)

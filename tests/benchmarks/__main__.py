@@ -22,6 +22,7 @@ PARTS = (
     "bench_kube",
     "bench_gateway",
     "bench_cluster",
+    "bench_status",
     "bench_first_page",
     "bench_slow_line",
     "bench_openstack",

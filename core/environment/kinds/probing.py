@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from core.api.health import own_conditions
 from core.api.status import ComponentStatus, ConditionStatus
-from core.cluster.health.conditions import api_unavailable, ready_condition
+from core.cluster.health.conditions import CHECK_TIMEOUT, api_unavailable, ready_condition
 from core.cluster.health.reboots import observe_reboots
 from core.environment.context import EnvironmentContext
 from core.kube.client.api import Cluster
@@ -28,7 +28,7 @@ async def probe_in_cluster(
     if unavailable := _cluster_unavailable(context, cluster):
         return replace(unobserved(unavailable), seen=None if unavailable.status == "False" else 0.0)
     try:
-        async with asyncio.timeout(PROBE_TIMEOUT):
+        async with asyncio.timeout(CHECK_TIMEOUT):
             return await observe(await context.api(cluster)())
     except (Trouble, OSError, TimeoutError, Unknown) as trouble:
         message = str(trouble) or "the API does not answer"

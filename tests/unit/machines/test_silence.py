@@ -14,7 +14,8 @@ from core.machines.ssh import silence
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.silence import RollCall, Silent
 from core.support.errors import Unreachable
-from tests.unit.machines.sshd import Sshd, free_port
+from tests.ports import free_port
+from tests.unit.machines.sshd import Sshd
 
 
 class Line:

@@ -16,8 +16,8 @@ import pytest
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.connections import Connections
 from core.machines.vitals import Daemon, Endpoint, ask_endpoint, examine, parse_vitals
+from tests.ports import free_port
 from tests.unit.machines.conftest import SshdMaker
-from tests.unit.machines.sshd import free_port
 
 
 def shown(active: str = "active", sub: str = "running", load: str = "loaded", pid: int = 7) -> str:
