@@ -61,7 +61,9 @@ def main() -> int:
 
 def _release(lab: Lab) -> Release | None:
     code, archive = lab.home / "release", lab.home / "release.tar"
-    if subprocess.run(["git", "archive", "-o", archive, _COMMIT], cwd=Path(__file__).parents[2], check=False).returncode:
+    if subprocess.run(
+        ["git", "archive", "-o", archive, _COMMIT], cwd=Path(__file__).parents[2], check=False
+    ).returncode:
         return None
     with tarfile.open(archive) as files:
         files.extractall(code, filter="tar")

@@ -7,8 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 
-from core.api.health import DAEMONS_RUNNING, DISKS_HAVE_ROOM, MACHINES_ANSWER, NONE_ANSWERS
-from core.api.status import ConditionStatus
+from core.api.health import DAEMONS_RUNNING, DISKS_HAVE_ROOM, MACHINES_ANSWER, NO_PRESSURE, NONE_ANSWERS
+from core.api.status import ConditionStatus, NodeStatus
+from core.cluster.health.node_status import pressure_warnings
 from core.machines.vitals import Ailment, Vitals
 from core.providers.machine_context import MachineContext, Node
 from core.support.disk_space import Disk
@@ -64,3 +65,9 @@ def disk_conditions(vitals: Mapping[str, Vitals], problem: Callable[[str, Disk],
     if texts:
         fix = "remove files or unused images there, or enlarge the disk"
         yield ConditionStatus(DISKS_HAVE_ROOM, "False", "NearlyFull", "; ".join([*texts, fix]))
+
+
+def pressure_conditions(nodes: Sequence[NodeStatus]) -> Iterator[ConditionStatus]:
+    """The condition that names each node that evicts pods."""
+    if warnings := pressure_warnings(nodes):
+        yield ConditionStatus(NO_PRESSURE, "False", "Evicting", "; ".join([*warnings, "free some there"]))

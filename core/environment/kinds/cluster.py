@@ -6,7 +6,6 @@ import asyncio
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from core.api.health import NO_PRESSURE
 from core.api.status import ApplicationStatus, ComponentStatus, ConditionStatus, PoolStatus
 from core.cluster.context import ETCD_STARTED, ClusterContext
 from core.cluster.daemons.kubelet import kubelet_configuration
@@ -15,8 +14,7 @@ from core.cluster.health.conditions import CHECK_TIMEOUT, api_unavailable, obser
 from core.cluster.health.emergency_access import emergency_notices
 from core.cluster.health.host_certificates import host_certificate_conditions
 from core.cluster.health.impact import impact_of
-from core.cluster.health.machines import answer_conditions, daemon_conditions, disk_conditions
-from core.cluster.health.node_status import pressure_warnings
+from core.cluster.health.machines import answer_conditions, daemon_conditions, disk_conditions, pressure_conditions
 from core.cluster.health.topology import INGRESS, has_ingress_class, read_topology
 from core.engine.step import Step
 from core.environment.alerts.condition import with_alerts
@@ -64,8 +62,7 @@ def _machine_conditions(context: ClusterContext, status: ComponentStatus) -> Ite
     yield from answer_conditions(context, blueprint.layout.nodes, is_seen=bool(status.nodes) and status.seen is None)
     yield from daemon_conditions(context.vitals, context.environment)
     yield from disk_conditions(context.vitals, problem)
-    if pressures := pressure_warnings(status.nodes):
-        yield ConditionStatus(NO_PRESSURE, "False", "Evicting", "; ".join(pressures))
+    yield from pressure_conditions(status.nodes)
 
 
 async def _with_recovery_advice(context: ClusterContext, missing: ConditionStatus) -> ConditionStatus:

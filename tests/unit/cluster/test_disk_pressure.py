@@ -7,7 +7,10 @@ import json
 
 import pytest
 
+from core.api.health import with_health
+from core.api.status import ComponentStatus, EnvironmentStatus
 from core.cluster.daemons.kubelet import kubelet_configuration
+from core.cluster.health.machines import pressure_conditions
 from core.cluster.health.node_status import node_status, pressure_warnings
 from core.cluster.spec.blueprint import quirks_of
 from core.machines.facts_parser import parse_host_facts
@@ -62,3 +65,6 @@ def test_a_ready_node_says_what_it_is_short_of(disk: str, memory: str, warnings:
     status = node_status(control_plane(), "10.0.0.11", live)
     assert status.ready
     assert pressure_warnings([status]) == warnings
+    cluster = ComponentStatus("alpha", "KubernetesCluster", tuple(pressure_conditions([status])))
+    health = with_health(EnvironmentStatus("lab", "ready", "inventory", False, (cluster,), deployed=True)).health
+    assert health == ("degraded" if warnings else "well")
