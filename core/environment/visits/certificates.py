@@ -22,4 +22,4 @@ def expiry(route: Route, answer: Answer, now: datetime) -> str:
     if not answer.certificate:
         return ""
     end = x509.load_der_x509_certificate(base64.b64decode(answer.certificate)).not_valid_after_utc
-    return f"the certificate of {route.host} expired on {end:%Y-%m-%d %H:%M} UTC; renew it" if end < now else ""
+    return f"the HTTPS certificate of {route.host} expired on {end:%Y-%m-%d %H:%M} UTC; renew it" if end < now else ""

@@ -108,7 +108,7 @@ def _served(
 ) -> tuple[ConditionStatus, ...]:
     for health, reason in (("down", "Unreachable"), ("degraded", "PartlyServed")):
         if failing := [finding for finding in findings if finding.health == health]:
-            message = _causes(failing, deploy)
+            message = _causes(failing, deploy, by_name=len({each.route.application for each in findings}) > 1)
             behind = (each.message for each in network if each.status == "False" and not failing[0].gap)
             further = [text for text in behind if text.rpartition("; ")[2] not in message]
             return (ConditionStatus(SERVED, "False", reason, "; ".join([message, *further])),)
@@ -118,12 +118,19 @@ def _served(
     return (ConditionStatus(SERVED, "True", "Answers", _answers(served, views)),) if served else ()
 
 
-def _causes(failing: Sequence[Finding], deploy: str) -> str:
-    """Each cause once, after the places that it affects."""
+def _causes(failing: Sequence[Finding], deploy: str, *, by_name: bool) -> str:
+    """Each cause once, after the places that it affects; `by_name` names their application, too."""
     by_cause: dict[str, list[Finding]] = {}
     for finding in failing:
         by_cause.setdefault(f"{finding.cause}; {deploy}" if finding.gap else finding.cause, []).append(finding)
-    return "; ".join(f"{_places(findings)}: {cause}" for cause, findings in list(by_cause.items())[:_SHOWN])
+    shown = list(by_cause.items())[:_SHOWN]
+    return "; ".join(f"{_owner(findings) if by_name else ''}{_places(findings)}: {cause}" for cause, findings in shown)
+
+
+def _owner(findings: Sequence[Finding]) -> str:
+    """The name of the application before its places, if the findings have only one."""
+    first, *others = {finding.route.application for finding in findings}
+    return "" if others else f"{first} at "
 
 
 def _answers(served: Sequence[Finding], views: Sequence[View]) -> str:

@@ -161,7 +161,7 @@ def judge_packets(
     if broken:
         message = f"no packets pass {_pairs(broken)}; {blame(near, ()) or suspicion(near)}"
     elif too_large:
-        advice = blame(near, ()) or "the network carries less than the MTU of the machines' interfaces; lower that"
+        advice = blame(near, ()) or "give all machines the same MTU, and none above the network's"
         message = f"full-sized packets do not pass {_pairs(too_large)}, but small ones do; {advice}"
     else:
         advice = blame(near, (53,)) or "see the logs of coredns in kube-system, and of kube-proxy there"

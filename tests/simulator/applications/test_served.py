@@ -31,7 +31,7 @@ DOCUMENT = document(
     pod("db", application("sql", port(5432, "internal"), image="boat:1")),
     pod("quiet", application("site", port(8083) | {"check": False}, image="boat:1")),
     SHOP,
-    host(application("blog", port(80))),
+    host(application("blog", port(80)), application("wiki", port(8084), image="boat:1")),
 )
 
 PORTS = {"web": 8081, "shop": 8082}
