@@ -114,12 +114,23 @@ def test_a_new_version_answers_when_its_deployment_ends(lab: Lab, url: str, visi
     assert (costs["web"]["failed"], visitor.failures) == (0, [])
 
 
+def test_the_page_answers_when_a_restore_ends(lab: Lab, url: str, ledger: Ledger, visitor: Requests) -> None:
+    (passphrase := lab.home / "passphrase").write_text("open sesame")
+    backup = (str(lab.home / "costs.backup"), "--passphrase-file", str(passphrase))
+    assert "\nweb: 0 of " in lab.run("backup", NAME, *backup, "--volumes")
+    since = time.time()
+    costs = run(lab, "restore", *backup, "--yes")
+    assert_page_answers(url)
+    assert_agrees(costs["web"], visitor.answered, since)
+    assert_agrees(costs["db"], ledger.answered, since)
+
+
 def test_the_database_moves_to_a_worker_and_on_to_its_successor(lab: Lab, ledger: Ledger, visitor: Requests) -> None:
     deploy(lab, workers=1, env={"VERSION": "2"})
     (instance,) = lab.component(NAME, "db")["instances"]
     ledger.wait_for_writes()
     since = time.time()
     costs = run(lab, "action", f"{NAME}/alpha/{instance['node']}", "replace-node")
-    assert costs["db"]["failed"] > 0 and "drained" in costs["db"]["during"]
+    assert costs["db"]["failed"] > 0 and instance["node"] in costs["db"]["during"]
     assert_agrees(costs["db"], ledger.answered, since)
     assert_agrees(costs["web"], visitor.answered, since)
