@@ -67,7 +67,7 @@ class Transfer:
                 volumes = await find_volumes(context, component, report) if with_volumes else []
                 snapshots = [] if component in context.hosts else await take_snapshots(context, component, report)
                 interlude = Interlude(context, report)
-                async with interlude.during(SAVING_VOLUMES) if volumes else nullcontext():
+                async with interlude.during(SAVING_VOLUMES, mends=False) if volumes else nullcontext():
                     await write_backup(context, file, secret, snapshots, volumes=volumes, report=report)
             entry.text = describe_file(environment, file)
             if interlude.verdict.trouble:

@@ -86,7 +86,7 @@ class Maintenance:
         command = shlex.join(["gondolier", "backup", name, str(file.absolute()), *["--volumes"] * destination.volumes])
         with self._records.journal.entry("backup", environment=name, subject=name, command=command) as entry:
             interlude = Interlude(session.context, session.report)
-            async with interlude.during(SAVING_VOLUMES) if destination.volumes else nullcontext():
+            async with interlude.during(SAVING_VOLUMES, mends=False) if destination.volumes else nullcontext():
                 entry.text = await write_scheduled_backup(
                     session.context, file, session.snapshots, destination, session.retention, report=session.report
                 )

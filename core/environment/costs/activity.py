@@ -40,13 +40,15 @@ _STOPPING: Mapping[Phase, str] = {
 class Activity:
     """A change in words that follow "while"; with `stops`, it is known to stop what visitors use.
 
-    It concerns a `component`, or all if that is empty, and there one `application` or all.
+    It concerns a `component`, or all if that is empty, and there one `application` or all. Only one that `mends`
+    may bring back a port that did not answer before.
     """
 
     text: str
     component: str = ""
     application: str = ""
     stops: bool = True
+    mends: bool = True
     began: float = 0.0
     ended: float = math.inf
 

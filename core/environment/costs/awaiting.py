@@ -8,8 +8,10 @@ from typing import NamedTuple
 
 from core.environment.costs.way import Port, Reply, Way, port_names
 
-OWED_SECONDS, CHANGED_SECONDS, OTHER_SECONDS = 300.0, 30.0, 10.0
-"""The patience with what answered before the run, with what the run has published or changed, and with the rest."""
+OWED_SECONDS, CHANGED_SECONDS, OTHER_SECONDS = 300.0, 30.0, 5.0
+"""The patience with what answered before the run, with what the run has published or changed, and with its neighbours."""
+
+_RECENT_SECONDS = 10.0
 
 _IN_A_ROW = 3
 """Answers that settle a way; a gateway alternates between replicas, of which one may still be gone."""
@@ -49,7 +51,7 @@ class Awaited:
         return not self.is_settled and elapsed < end
 
     def has_answered(self, elapsed: float) -> bool:
-        return self.is_settled or (self.served_at is not None and elapsed - self.served_at <= OTHER_SECONDS)
+        return self.is_settled or (self.served_at is not None and elapsed - self.served_at <= _RECENT_SECONDS)
 
 
 class Complaint(NamedTuple):

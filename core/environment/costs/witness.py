@@ -221,9 +221,10 @@ class Visitors:
             return Awaited(awaiting.OTHER_SECONDS)
         if way.machine in served or (served and not remaining):
             return Awaited(awaiting.OWED_SECONDS, owed=True, from_here=way in self._sampler.from_here)
-        changed = any(activity.component in ("", way.route.component) for activity in self._sampler.activities)
-        is_expected = changed or self._is_restore or way not in self._former
-        return Awaited(awaiting.CHANGED_SECONDS if is_expected else awaiting.OTHER_SECONDS)
+        changed = {activity.component for activity in self._sampler.activities if activity.mends}
+        if changed & {"", way.route.component} or self._is_restore or way not in self._former:
+            return Awaited(awaiting.CHANGED_SECONDS)
+        return Awaited(awaiting.OTHER_SECONDS if way.route.site in changed else 0.0)
 
     def _answered_before(self, way: Way) -> list[Way]:
         return [each for each, reply in self._replies.items() if each.port == way.port and reply.served]
@@ -313,12 +314,12 @@ class Interlude:
         self.impatient = asyncio.Event()
 
     @asynccontextmanager
-    async def during(self, text: str) -> AsyncIterator[None]:
+    async def during(self, text: str, *, mends: bool = True) -> AsyncIterator[None]:
         """Measure the block, which `text` describes, and then wait for answers; after an error, only report."""
         async with marking_run(self._context), self._visitors.watching(self._report, lambda costs, awaited: None):
             self._visitors.look()
             try:
-                async with self._visitors.during(Activity(text)):
+                async with self._visitors.during(Activity(text, mends=mends)):
                     yield
             except Exception:
                 self.impatient.set()
