@@ -6,7 +6,9 @@ import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
+from core.api.health import MACHINES_ANSWER, NONE_ANSWERS, own_conditions
 from core.api.status import OUT_OF_REACH, SERVED, ComponentStatus, ConditionStatus
+from core.cluster.health.conditions import ready_condition
 from core.environment.context import EnvironmentContext
 from core.environment.visits.checking import Finding, check_routes
 from core.environment.visits.outside import View, look_from_here, rule_against_everybody
@@ -96,11 +98,25 @@ def _with_conditions(component: ComponentStatus, evidence: Evidence, deploy: str
     )
     return replace(
         component,
-        conditions=(*component.conditions, *(replace(each, message=_safe(each.message)) for each in conditions)),
+        conditions=(
+            *_own_conditions(component, evidence),
+            *(replace(each, message=_safe(each.message)) for each in conditions),
+        ),
         applications=tuple(
             replace(each, reachable=False) if each.name in down else each for each in component.applications
         ),
     )
+
+
+def _own_conditions(component: ComponentStatus, evidence: Evidence) -> Sequence[ConditionStatus]:
+    """Machines that serve visitors are not down, even if none of them answers over SSH: they only cannot be seen."""
+    is_serving = any(each.route.site == component.name and each.health == "well" for each in evidence.findings)
+    if not (is_serving and any(condition.reason == NONE_ANSWERS for condition in component.conditions)):
+        return component.conditions
+    message = "visitors are served, but SSH gets no answer; check sshd, and the firewalls on the way"
+    unseen = ConditionStatus(MACHINES_ANSWER, "Unknown", "CannotLook", message)
+    others = [unseen if each.reason == NONE_ANSWERS else each for each in own_conditions(component)]
+    return ready_condition(others), *others
 
 
 def _served(

@@ -111,3 +111,10 @@ async def test_a_stopped_haproxy_is_named(lab: Applications) -> None:
     assert not await is_served(lab, "web")
     assert (await cause_once(lab, "down")).startswith("web: port 8081: HAProxy on gateway-1 does not answer")
     await mend(lab)
+
+
+async def test_a_host_that_serves_visitors_without_ssh_is_not_down(lab: Applications) -> None:
+    await lab.inject("connection-refused", "box")
+    assert (await cause_once(lab, "unknown")).startswith("box: visitors are served, but SSH gets no answer")
+    await lab.clear()
+    await cause_once(lab, "well")
