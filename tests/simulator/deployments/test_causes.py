@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import asyncio
+from pathlib import Path
 
 import pytest
 
 from core.api.status import EnvironmentStatus
 from core.kube.client import paths
+from tests.releases import Operator, isolate_helm, manifest, needs_helm, release
 from tests.simulator.applications.conftest import Applications, home, lab
 from tests.simulator.applications.documents import CLUSTER, application, document, host, pod, port
 from tests.simulator.lab import PATIENCE
@@ -101,14 +103,17 @@ async def test_dns_without_a_replica_is_an_outage(lab: Applications) -> None:
     await until(lab, "well")
 
 
-async def test_a_failed_job_degrades_and_is_named(lab: Applications) -> None:
+@pytest.mark.parametrize("kind", ["manifest", pytest.param("chart", marks=needs_helm)])
+async def test_a_failed_job_degrades_and_is_named(
+    lab: Applications, kind: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     containers = [{"name": "main", "image": "busybox:1.37", "command": ["sh", "-c", "exit 3"]}]
     spec = {"backoffLimit": 0, "template": {"spec": {"restartPolicy": "Never", "containers": containers}}}
     job = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "migrate"}, "spec": spec}
-    await lab.deployed_as(
-        document(*PARTS, {"kind": "KubernetesManifest", "name": "m", "cluster": "alpha", "manifests": [job]})
-    )
-    assert (await until(lab, "degraded")).cause.startswith("m: Job default/migrate has failed (")
+    isolate_helm(monkeypatch, tmp_path)
+    part = manifest("shop", job) if kind == "manifest" else release(values={"objects": [job]})
+    await Operator(lab, tmp_path, lambda part: document(*PARTS, part | {"cluster": "alpha"})).deploy(part)
+    assert (await until(lab, "degraded")).cause.startswith("shop: Job default/migrate has failed (")
     await lab.deployed_as(DOCUMENT)
     await until(lab, "well")
 
@@ -125,9 +130,12 @@ async def test_one_machine_without_ssh_degrades_and_a_host_without_it_is_down(la
     assert "this computer" in both.cause
 
 
-async def test_a_cluster_whose_api_answers_is_not_down_without_ssh(lab: Applications) -> None:
+async def test_a_cluster_without_ssh_is_down_only_if_its_api_is_away_too(lab: Applications) -> None:
     for machine in await lab.machines():
         await lab.inject("connection-refused", machine)
-    status = await lab.backend.environments.status("lab")
+    with_api = await lab.backend.environments.status("lab")
+    await lab.inject("api-away")
+    gone = await lab.backend.environments.status("lab")
     await lab.clear()
-    assert status.health == "degraded"
+    assert (with_api.health, gone.health) == ("degraded", "down")
+    assert gone.cause.startswith("alpha: no machine answers (kube-1, kube-2, gateway-1)")
