@@ -49,10 +49,10 @@ def main() -> int:
         release = _release(lab)
         with _cluster(lab):
             _sound(lab, release)
-            _many_ports(lab)
             # The control plane comes last: the others take a while to find it again.
             for machine in sorted(lab.machines(_NAME), key=lambda name: name == "kube-1"):
                 _silent(lab, release if machine == "kube-2" else None, machine)
+            _many_ports(lab)
         with _cluster(lab, **_THREE_PLANES):
             _status(lab, "3 + 0 + 1, sound", 5, most=2)
             _silent(lab, release, "kube-1")
@@ -112,11 +112,11 @@ def _sound(lab: Lab, release: Release | None) -> None:
 
 
 def _many_ports(lab: Lab) -> None:
+    _wait_until_well(lab)
     _deploy(lab, 10)
     few = _status(lab, "10 published ports", 5)
     _deploy(lab, 100)
     _status(lab, "100 published ports", 5, most=2 * few)
-    _deploy(lab, 1)
 
 
 def _silent(lab: Lab, release: Release | None, machine: str) -> None:
