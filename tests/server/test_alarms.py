@@ -20,6 +20,7 @@ from tests.simulator.applications.documents import CLUSTER, application, documen
 pytestmark = pytest.mark.timeout(400)
 
 SITE = document(CLUSTER, pod("web", application("site", port(80))), pod("db", application("main", port(5432))))
+WEB = "//clusters/lab/alpha/apis/apps/v1/namespaces/default/deployments/web"
 NO_BACKUP = "no scheduled backup has succeeded"
 
 
@@ -105,11 +106,11 @@ def test_an_incident_that_the_last_release_left_open_ends(lab: Alarmed) -> None:
 def test_flapping_is_one_incident(lab: Alarmed) -> None:
     """Each outage ends as soon as the server has seen it, so only their sum is long enough."""
     lab.alert_after(15)
-    outages_after_the_event = 0
-    while outages_after_the_event < 2:
-        outages_after_the_event += bool(lab.events)
-        with lab.crashing("web"):
-            lab.wait_for("down")
-        lab.wait_for("well")
+    for _ in range(10):
+        for replicas, health in ((0, "down"), (1, "well")):
+            patch = {"spec": {"replicas": replicas}}
+            lab.server.admin("PATCH", WEB, patch, Content_Type="application/merge-patch+json")
+            lab.wait_for(health)
+    assert lab.events
     until(lambda: lab.events[-1]["event"] == "recovery", 200)
     assert [(event["event"], event["health"]) for event in lab.events] == [("incident", "down"), ("recovery", "well")]
