@@ -13,6 +13,9 @@ from tests.health.judging import await_soundness
 from tests.health.site import Site, site_running, standing
 from tests.kubernetes.lab import obstacle
 
+_FAILURES = pytest.StashKey[int]()
+"""How many tests had failed when the lab was last found sound."""
+
 
 @pytest.fixture(scope="session")
 def deployed(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Site, Visit]]:
@@ -27,7 +30,10 @@ def deployed(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Site, V
 
 
 @pytest.fixture
-def site(deployed: tuple[Site, Visit]) -> Site:
-    """The lab, well and serving."""
-    await_soundness(deployed[0])
+def site(deployed: tuple[Site, Visit], request: pytest.FixtureRequest) -> Site:
+    """The lab, well and serving. A test that has passed has left it so."""
+    session = request.session
+    if session.stash.get(_FAILURES, None) != session.testsfailed:
+        await_soundness(deployed[0])
+        session.stash[_FAILURES] = session.testsfailed
     return deployed[0]

@@ -77,8 +77,11 @@ def _replaced(deployment: str) -> Command:
 def _daemon(machine: str, unit: str, what: str = "", harm: Harm = Harm.NONE, whom: str = "all") -> list[Fault]:
     """The daemon stopped, and hung. `whom` spares the containers' processes, where they are in its unit."""
     signal, what = f"systemctl kill --kill-whom={whom} {unit} --signal", what or unit
+    # The mask keeps the gateway agent from starting HAProxy again, and Docker's socket from starting the engine.
+    stop = f"systemctl mask --runtime {unit}; systemctl stop {unit}"
+    start = f"systemctl unmask --runtime {unit}; systemctl reset-failed; systemctl start {unit}"
     return [
-        _on(machine, f"{unit}_stopped", harm, what, f"systemctl stop {unit}", f"systemctl start {unit}"),
+        _on(machine, f"{unit}_stopped", harm, what, stop, start),
         _on(machine, f"{unit}_hung", harm, what, f"{signal} STOP", f"{signal} CONT"),
     ]
 

@@ -10,6 +10,7 @@ import pytest
 
 from tests.health.client import Harm, Visit, Watch
 from tests.health.documents import NAME
+from tests.health.judging import await_soundness
 from tests.health.site import Site
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(1800)]
@@ -33,6 +34,7 @@ def judged_run(site: Site, *words: str) -> dict[str, Watch]:
         print(f"FIGURE {cost}; client: {watch.failed} of {watch.requests} failed, away {watch.away:.1f} s")
     assert first.harm == Harm.NONE, first
     assert [cost["name"] for cost, watch in compared if not agrees(cost, watch)] == []
+    await_soundness(site)
     return watches
 
 
