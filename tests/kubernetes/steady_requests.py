@@ -17,6 +17,7 @@ class Requests(threading.Thread):
         self.count = 0
         self.failures: list[str] = []
         self.answered: list[float] = []
+        self.numbers: list[int] = []
 
     def run(self) -> None:
         while not self._done.wait(0.1):
@@ -25,6 +26,7 @@ class Requests(threading.Thread):
                 with urllib.request.urlopen(self._request, timeout=5) as answer:
                     answer.read()
                 self.answered.append(time.time())
+                self.numbers.append(self.count)
             except OSError as error:
                 self.failures.append(f"{time.strftime('%T')} {error}")
 

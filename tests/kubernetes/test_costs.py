@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import time
 import urllib.request
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from itertools import pairwise
 from typing import Any
 
@@ -32,7 +32,7 @@ Costs = dict[str, dict[str, Any]]
 def run(lab: Lab, *words: str) -> Costs:
     """Run a command, and return its costs by name."""
     *lines, last = map(json.loads, lab.run(*words, "--json", timeout=1500).splitlines())
-    print(*words, *(line["text"] for line in lines if not line["component"]), sep="\n  ")
+    print(*words, *(f"{line['time']:.0f} {line['text']}" for line in lines if not line["component"]), sep="\n  ")
     return {cost["name"]: cost for cost in last["costs"]}
 
 
@@ -91,11 +91,21 @@ def assert_page_answers(url: str) -> None:
         assert answer.status == 200
 
 
-def assert_agrees(cost: dict[str, Any], answered: Sequence[float], since: float) -> None:
-    """The run's seconds away are the sum of the client's pauses."""
-    times = [since, *(moment for moment in answered if moment > since), time.time()]
-    away = sum(later - earlier for earlier, later in pairwise(times) if later - earlier > 2)
-    print(f"{cost['name']}: the run says {cost['away']} s, the client {away:.1f} s")
+def outages(client: Ledger | Requests) -> list[tuple[float, float]]:
+    """The times of the answers before and after failed requests; on a busy machine, a slow answer is no outage."""
+    count = len(client.answered)
+    while len(client.answered) == count:
+        time.sleep(0.1)
+    numbers = client.acknowledged if isinstance(client, Ledger) else client.numbers
+    answers = pairwise(zip(numbers, client.answered, strict=False))
+    return [(earlier, later) for (first, earlier), (second, later) in answers if second > first + 1]
+
+
+def assert_agrees(cost: dict[str, Any], client: Ledger | Requests, since: float) -> None:
+    """The run's seconds away are those of the client's outages."""
+    recent = [(began, ended) for began, ended in outages(client) if ended > since]
+    away = sum(ended - began for began, ended in recent)
+    print(f"{cost['name']}: the run says {cost['away']} s, the client {away:.1f} s: {recent}")
     assert cost["away"] == pytest.approx(away, abs=TOLERANCE)
 
 
@@ -104,8 +114,8 @@ def test_the_only_machine_reboots(lab: Lab, url: str, ledger: Ledger, visitor: R
     costs = run(lab, "action", f"{NAME}/alpha", "reboot")
     assert_page_answers(url)
     assert (costs["web"]["during"], costs["web"]["answers"]) == ("kube-1 rebooted", True)
-    assert_agrees(costs["web"], visitor.answered, since)
-    assert_agrees(costs["db"], ledger.answered, since)
+    assert_agrees(costs["web"], visitor, since)
+    assert_agrees(costs["db"], ledger, since)
 
 
 def test_a_new_version_answers_when_its_deployment_ends(lab: Lab, url: str, visitor: Requests) -> None:
@@ -121,8 +131,8 @@ def test_the_page_answers_when_a_restore_ends(lab: Lab, url: str, ledger: Ledger
     since = time.time()
     costs = run(lab, "restore", *backup, "--yes")
     assert_page_answers(url)
-    assert_agrees(costs["web"], visitor.answered, since)
-    assert_agrees(costs["db"], ledger.answered, since)
+    assert_agrees(costs["web"], visitor, since)
+    assert_agrees(costs["db"], ledger, since)
 
 
 def test_the_database_moves_to_a_worker_and_on_to_its_successor(lab: Lab, ledger: Ledger, visitor: Requests) -> None:
@@ -132,5 +142,5 @@ def test_the_database_moves_to_a_worker_and_on_to_its_successor(lab: Lab, ledger
     since = time.time()
     costs = run(lab, "action", f"{NAME}/alpha/{instance['node']}", "replace-node")
     assert costs["db"]["failed"] > 0 and instance["node"] in costs["db"]["during"]
-    assert_agrees(costs["db"], ledger.answered, since)
-    assert_agrees(costs["web"], visitor.answered, since)
+    assert_agrees(costs["db"], ledger, since)
+    assert_agrees(costs["web"], visitor, since)
