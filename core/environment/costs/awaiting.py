@@ -9,7 +9,7 @@ from typing import NamedTuple
 from core.environment.costs.way import Port, Reply, Way, port_names
 
 OWED_SECONDS, CHANGED_SECONDS, OTHER_SECONDS = 300.0, 30.0, 5.0
-"""The patience with what answered before the run, with what the run has published or changed, and with its neighbours."""
+"""The patience with what answered before the run, with what it has published or changed, and with neighbours."""
 
 _RECENT_SECONDS = 10.0
 
