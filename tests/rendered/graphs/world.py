@@ -166,7 +166,7 @@ class World:
             "core.cluster.plan.upkeep.ClusterUpkeep.refuse_unsafe": AsyncMock(),
             "core.environment.access.existing_cluster.ExistingCluster.opened": AsyncMock(),
             "core.environment.context.open_provider": lambda _: provider,
-            "core.environment.context.gather_host": AsyncMock(return_value=_FACTS),
+            "core.providers.machine_context.gather_host": AsyncMock(return_value=_FACTS),
             "core.environment.plan.graph.preflight": AsyncMock(),
             "core.environment.plan.replacements.list_members": ask_voter,
             "core.machines.ssh.connections.Connections.get": connect,
