@@ -21,6 +21,8 @@ from tests.simulator.inventory_lab import InventoryLab, use_fake_artifacts
 from tests.simulator.keys import Keys
 from tests.simulator.lab import Lab
 
+pytestmark = pytest.mark.timeout(400)
+
 TOPIC = "hidden-topic"
 ALERTS = {"webhook": {"env": "HOOK"}, "heartbeat": {"env": "BEAT"}}
 SITE = {"name": "site", "image": "nginx:1.29", "ports": [{"port": 80, "scope": "public"}]}
@@ -67,8 +69,9 @@ def calls(machine: Machine, method: str) -> list[str]:
 
 
 async def until(holds: Callable[[], object]) -> None:
-    while not holds():
-        await asyncio.sleep(0.05)
+    async with asyncio.timeout(90):
+        while not holds():
+            await asyncio.sleep(0.05)
 
 
 async def event(machine: Machine, number: int) -> Any:
@@ -88,10 +91,11 @@ async def test_a_machine_tells_until_the_field_is_removed(site: InventoryLab, ki
     assert (await event(machine, 1))["cause"].startswith(f"{name}: the disk of / has 0")
     site.world.faults.clear()
     assert (await event(machine, 2))["event"] == "recovery"
-    daemon, cause = {"alpha": ("haproxy", "web/site at port 80"), "box": ("docker", "engine does not answer")}[kind]
-    await machine.units.stop(daemon)
-    assert cause in (await event(machine, 3))["text"]
-    await machine.units.start(daemon)
+    # The gateway's agent would start HAProxy again.
+    daemons = {"alpha": ("gondolier-gateway", "haproxy"), "box": ("docker",)}[kind]
+    await machine.units.stop(*daemons)
+    assert {"alpha": "web/site at port 80", "box": "engine does not answer"}[kind] in (await event(machine, 3))["text"]
+    await machine.units.start(daemons[0])
 
     document["components"][0]["alerts"] = None
     await deploy(lab, document)
