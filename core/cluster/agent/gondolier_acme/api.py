@@ -73,13 +73,14 @@ class AnyApi(Api):
     """Asks several API servers in turn, beginning with the one that worked last."""
 
     def __init__(self, servers: Sequence[Api]) -> None:
-        self._servers, self._working = servers, 0
+        self._servers: Sequence[Api] = servers
+        self._working: int = 0
 
     def request(self, method: str, path: str, body: JSON | None) -> JSON | None:
         first, failures = self._working, list[OSError]()
         for index in (*range(first, len(self._servers)), *range(first)):
             try:
-                answer = self._servers[index].request(method, path, body)
+                answer: JSON | None = self._servers[index].request(method, path, body)
             except (NoAnswer, ServerError) as failure:
                 failures.append(failure)
             else:
