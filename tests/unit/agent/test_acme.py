@@ -240,7 +240,9 @@ def test_the_condition(day: int, error: str, reason: str) -> None:
     assert (condition.reason, condition.status) == (reason, str(reason == "Valid"))
     assert condition.message.startswith(f"{HOST}: "), "the console begins a row there"
     assert "1970-04-01" in condition.message and error[:4] in condition.message and condition.message.isprintable()
-    assert hosts_condition(findings, "site", is_running=False).reason == "NoAgent"
+    without_agent = hosts_condition(findings, "site", is_running=False)
+    assert without_agent.reason == ("Expired" if reason == "Expired" else "NoAgent")
+    assert "no control plane runs" in without_agent.message
 
 
 def test_only_challenges_are_served(tmp_path: Path) -> None:
