@@ -71,8 +71,8 @@ async def examine(connection: Connection, daemons: Sequence[Daemon], paths: Sequ
     patience = min(_PATIENCE + 3 * (time.monotonic() - started), _MAX_PATIENCE)
     asked = {each.unit: each.endpoint for each in daemons if each.endpoint and each.unit not in vitals.ailments}
     answers = await asyncio.gather(*(ask_endpoint(connection, endpoint, patience) for endpoint in asked.values()))
-    found = {unit: ailment for unit, ailment in zip(asked, answers, strict=True) if ailment}
-    return replace(vitals, ailments={**vitals.ailments, **found})
+    mute = {unit: ailment for unit, ailment in zip(asked, answers, strict=True) if ailment}
+    return replace(vitals, ailments={**vitals.ailments, **mute})
 
 
 def _requests(daemons: Sequence[Daemon], paths: Sequence[str]) -> str:

@@ -43,7 +43,8 @@ def configure(server: Server, directory: Path, url: str) -> None:
 @pytest.mark.timeout(300)
 def test_a_missed_night_is_made_up_and_drift_is_reported(server: Server, admin: Api, tmp_path: Path) -> None:
     events: list[Any] = []
-    admin("DELETE", "//clusters/lab/alpha/api/v1/namespaces/default/services/web-site")
+    service, drift = "//clusters/lab/alpha/api/v1/namespaces/default/services/web-site", {"gondolier.io/declared": "0"}
+    admin("PATCH", service, {"metadata": {"annotations": drift}}, Content_Type="application/merge-patch+json")
     with receiving(events, signed_after_a_failure()) as url:
         configure(server, tmp_path, url)
         assert metric(admin, "settings_valid")

@@ -66,7 +66,7 @@ async def _observed(tenant: Tenant, component: KubernetesManifest, cluster: Clus
     rollouts = unready({name: live_object for name, live_object in live.items() if name not in problems})
     condition = _condition(len(desired), list(problems.values()), list(rollouts.values()))
     status = manifest_status(component, condition, len(desired) - len(problems) - len(rollouts))
-    jobs = await job_conditions(cluster, {name: found for name, found in live.items() if is_owned(labels_of(found))})
+    jobs = await job_conditions(cluster, {name: body for name, body in live.items() if is_owned(labels_of(body))})
     applications = applications_of((declared.name for declared in desired), live)
     return replace(status, conditions=(condition, *jobs), applications=applications)
 

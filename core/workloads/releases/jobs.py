@@ -15,11 +15,11 @@ from core.workloads.object_reference import ObjectRef
 
 async def job_conditions(cluster: Cluster, live: Mapping[ObjectRef, Object]) -> tuple[ConditionStatus, ...]:
     """The condition while a Job has failed, or the last finished one of a CronJob; otherwise none."""
-    schedules = {name: found for name, found in live.items() if name.built_in == "CronJob"}
+    schedules = {name: body for name, body in live.items() if name.built_in == "CronJob"}
     namespaces = {name.namespace for name in schedules}
     listed = await asyncio.gather(*(cluster.list(paths.collection("batch/v1", "jobs", n), dict) for n in namespaces))
     started = [job for jobs in listed for job in jobs]
-    jobs = [found for name, found in live.items() if name.built_in == "Job"]
+    jobs = [body for name, body in live.items() if name.built_in == "Job"]
     jobs += [job for schedule in schedules.values() for job in _last_finished(schedule, started)]
     failures = [_describe(job, failure) for job in jobs if (failure := _condition(job, "Failed"))]
     return (ConditionStatus(JOBS_SUCCEED, "False", "JobFailed", "; ".join(failures)),) if failures else ()

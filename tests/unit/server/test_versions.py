@@ -85,6 +85,7 @@ def test_answers_have_no_value_that_the_last_release_would_reject() -> None:
         "claim cluster host object unknown volume",
         "control-plane docker-host gateway worker",
         "degraded down unknown well",  # Of a field that the last release does not know.
+        "CostsMeasured",  # In the stream under a name of its own, which the last release skips.
         "error info warning",
         "job person token",
         *("ApplyStarted", "EventsMissed", "RequestRefused", "RunCancelled", "RunFinished"),
