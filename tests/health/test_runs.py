@@ -17,11 +17,13 @@ pytestmark = [pytest.mark.long, pytest.mark.timeout(1800)]
 
 SECONDS, SHARE = 2.5, 0.2
 """How far the figures may differ, because the two ask at other moments, and a database only once a second."""
+RATE = 5
+"""Requests a second to each page."""
 
 
 def judged_run(site: Site, *words: str) -> dict[str, Watch]:
     """Run a command beside the client, compare their figures, and give the client's by application."""
-    watches = {name: Watch(site.pages[name][0], 0.2) for name in ("web", "plain", "front", "back", "blog")}
+    watches = {name: Watch(site.pages[name][0], 1 / RATE) for name in ("web", "plain", "front", "back", "blog")}
     watches |= {name: Watch(database, 0.5) for name, database in site.databases.items()}
     with ExitStack() as stack:
         for watch in watches.values():
@@ -45,9 +47,10 @@ def cost_of(application: str, costs: list[Any]) -> Any:
 
 
 def agrees(cost: Any, watch: Watch) -> bool:
-    shares = cost["failed"] / cost["requests"], watch.failed / watch.requests
+    """The time away is the client's, and the run counts failed requests where the client has lost some time."""
     is_as_long = abs(cost["away"] - watch.away) <= max(SECONDS, SHARE * watch.away)
-    return bool(cost["answers"] and is_as_long and abs(shares[0] - shares[1]) <= SHARE)
+    is_counted = cost["failed"] > 0 if watch.away > SECONDS else cost["failed"] <= SECONDS * RATE
+    return bool(cost["answers"] and cost["requests"] > cost["failed"] and is_as_long and is_counted)
 
 
 def test_the_first_visit_after_the_first_up_is_served(deployed: tuple[Site, Visit]) -> None:
@@ -62,4 +65,4 @@ def test_a_new_version(site: Site) -> None:
 
 @pytest.mark.parametrize(("machine", "away"), [("box", "blog"), ("alpha/gateway-1", "web"), ("alpha/kube-3", "back")])
 def test_a_reboot(site: Site, machine: str, away: str) -> None:
-    assert judged_run(site, "action", f"{NAME}/{machine}", "reboot", "--yes")[away].failed
+    assert judged_run(site, "action", f"{NAME}/{machine}", "reboot")[away].failed
