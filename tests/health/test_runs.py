@@ -15,14 +15,14 @@ from tests.health.site import Site
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(1800)]
 
-SECONDS, SHARE = 2.5, 0.2
+SECONDS, SHARE = 1.5, 0.2
 """How far the figures may differ, because the two ask at other moments, and a database only once a second."""
 RATE = 5
 """Requests a second to each page."""
 
 
-def judged_run(site: Site, *words: str) -> dict[str, Watch]:
-    """Run a command beside the client, compare their figures, and give the client's by application."""
+def judged_run(site: Site, *words: str) -> dict[str, tuple[Any, Watch]]:
+    """Run a command beside the client, compare their figures, and give both by application."""
     watches = {name: Watch(site.pages[name][0], 1 / RATE) for name in ("web", "plain", "front", "back", "blog")}
     watches |= {name: Watch(database, 0.5) for name, database in site.databases.items()}
     with ExitStack() as stack:
@@ -31,13 +31,13 @@ def judged_run(site: Site, *words: str) -> dict[str, Watch]:
         report = site.run(*words, "--json", timeout=1200)
         first = site.visit()
     costs = json.loads(report.splitlines()[-1])["costs"]
-    compared = [(cost_of(name, costs), watch) for name, watch in watches.items()]
-    for cost, watch in compared:
+    compared = {name: (cost_of(name, costs), watch) for name, watch in watches.items()}
+    for cost, watch in compared.values():
         print(f"FIGURE {cost}; client: {watch.failed} of {watch.requests} failed, away {watch.away:.1f} s")
     assert first.harm == Harm.NONE, first
-    assert [cost["name"] for cost, watch in compared if not agrees(cost, watch)] == []
+    assert [cost["name"] for cost, watch in compared.values() if not agrees(cost, watch)] == []
     await_soundness(site)
-    return watches
+    return compared
 
 
 def cost_of(application: str, costs: list[Any]) -> Any:
@@ -59,10 +59,12 @@ def test_the_first_visit_after_the_first_up_is_served(deployed: tuple[Site, Visi
 
 
 def test_a_new_version(site: Site) -> None:
-    watches = judged_run(site, "up", site.declare("2"), "--yes")
-    assert [name for name in ("front", "back", "sql", "store") if watches[name].failed] == []
+    compared = judged_run(site, "up", site.declare("2"), "--yes")
+    assert [name for name in ("front", "back", "sql", "store") if compared[name][1].failed] == []
 
 
 @pytest.mark.parametrize(("machine", "away"), [("box", "blog"), ("alpha/gateway-1", "web"), ("alpha/kube-3", "back")])
 def test_a_reboot(site: Site, machine: str, away: str) -> None:
-    assert judged_run(site, "action", f"{NAME}/{machine}", "reboot")[away].failed
+    cost, watch = judged_run(site, "action", f"{NAME}/{machine}", "reboot")[away]
+    assert cost["failed"] and watch.failed
+    assert machine.removeprefix("alpha/") in cost["during"]
