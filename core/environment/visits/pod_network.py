@@ -22,7 +22,7 @@ from core.support.spelling import counted
 _SCRIPT = Path(__file__).with_name("pod_packets.sh")
 _MACHINE = "-"
 _NEIGHBOURS = 3
-"""The number of machines to which each sends: that is every pair of up to seven."""
+"""The most machines to which each sends. The answer tries the way back, so that covers every pair of up to seven."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,9 +86,10 @@ def plan_packets(pods: Iterable[PodRow], gateways: Sequence[str], dns: str) -> I
     """
     by_machine = _by_machine(pods)
     names, first = list(by_machine), {name: of_machine[0] for name, of_machine in by_machine.items()}
+    count = min(_NEIGHBOURS, len(names) // 2)
     for index, (name, (sender, *local)) in enumerate(by_machine.items()):
         container = _container(sender)
-        neighbours = [first[other] for other in (*names[index + 1 :], *names[:index])][:_NEIGHBOURS]
+        neighbours = [first[other] for other in (*names[index + 1 :], *names[:index])][:count]
         yield from (_echo(name, container, target) for target in (*local[:1], *neighbours))
         yield from [Packet(name, container, "dns", dns)] if dns else ()
     for gateway in gateways:

@@ -4,15 +4,18 @@
 # Output: each of these lines with "ok", "failed", or "gone" if its container does not run.
 # Only the pod's network is entered, so its image needs no tools.
 
-inside() { nsenter --net="/proc/$pid/ns/net" "$@"; }
-
-mtu() {
-    device=$(inside ip -o route get "$1" | sed -n 's/.* dev \([^ ]*\).*/\1/p')
-    inside ip -o link show dev "$device" | sed -n 's/.* mtu \([0-9]*\).*/\1/p'
+# Sets `network` to that of a container, and `mtu` to that of its way to an address.
+choose_sender() {
+    sender=$1 process=/proc/$$/cgroup
+    [ "$1" = - ] || process=$(grep -ls -- "$1" /proc/[0-9]*/cgroup)
+    network=${process%%/cgroup*}/ns/net
+    route=$(nsenter --net="$network" ip -o route get "$2") && route=${route#* dev } &&
+        link=$(nsenter --net="$network" ip -o link show dev "${route%% *}") && link=${link#* mtu } && mtu=${link%% *} ||
+        mtu=0
 }
 
 # Sends standard input as one packet, and prints the first BYTES of the answer without waiting for socat to end.
-exchange() { { inside socat -b 65536 -t 1 - "$1" <&3 & } 3<&0 | head -c "$2"; }
+exchange() { { nsenter --net="$network" socat -b 65536 -t 1 - "$1" <&3 & } 3<&0 | head -c "$2"; }
 
 # dd pads the header with zeros, which leave its checksum as it is. As with TCP, "don't fragment" is set, and a path
 # that reports its MTU gets smaller packets at the next try (ip(7), IP_PMTUDISC_WANT).
@@ -24,7 +27,7 @@ echo_of() {
 
 small() { echo_of "$1" 64; }
 
-full() { size=$(mtu "$1") && echo_of "$1" $((${size:-0} - 20)); }
+full() { echo_of "$1" $((mtu - 20)); }
 
 # The eighth byte of the answer counts its records.
 dns() {
@@ -33,18 +36,18 @@ dns() {
     [ "${records:-0}" -gt 0 ]
 }
 
-outcome() {
-    pid=$$
-    [ "$1" = - ] || pid=$(grep -ls -- "$1" /proc/[0-9]*/cgroup | sed -n '1s/[^0-9]//gp')
-    for _ in $(seq "$tries"); do
-        [ -e "/proc/${pid:-none}/ns/net" ] || { echo gone; return; }
-        "$2" "$3" && { echo ok; return; }
+report() {
+    outcome=failed
+    while [ $((tries -= 1)) -ge 0 ] && [ $outcome = failed ]; do
+        "$2" "$3" && outcome=ok
     done
-    echo failed
+    [ $outcome = ok ] || [ -e "$network" ] || outcome=gone
+    echo "$* $outcome"
 }
 
 read -r tries question
 while read -r container kind address; do
-    echo "$container $kind $address $(outcome "$container" "$kind" "$address" 2>/dev/null)" </dev/null &
+    [ "$container" = "${sender:-}" ] || choose_sender "$container" "$address" </dev/null 2>/dev/null
+    report "$container" "$kind" "$address" </dev/null 2>/dev/null &
 done
 wait
