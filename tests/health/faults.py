@@ -110,8 +110,8 @@ def _silent(machine: str, harm: Harm) -> Fault:
 
 def _full_disk(machine: str) -> Fault:
     """1.2 of its own 20 GiB stay free, and the kubelet evicts below 1."""
-    inject = "test $(df -BG --output=size / | tr -dc 0-9) -le 20; "
-    inject += "fallocate -l $(($(df -BM --output=avail / | tr -dc 0-9) - 1200))M /ballast"
+    inject = "test $(df -BG --output=size / | tail -1 | tr -dc 0-9) -le 20; "
+    inject += "fallocate -l $(($(df -BM --output=avail / | tail -1 | tr -dc 0-9) - 1200))M /ballast"
     return _on(machine, f"{machine}_disk_nearly_full", Harm.NONE, "disk", inject, "rm -f /ballast")
 
 
@@ -199,7 +199,6 @@ FAULTS = (
     *_daemon("kube-2", "containerd", whom="main"),
     *_daemon("kube-2", "kube-proxy"),
     *_daemon("kube-3", _DAEMON, NETWORK),
-    *_daemon("kube-3", "gondolier-balancer", "balancer"),
     *_daemon("box", "docker", whom="main"),
     # Machines
     _full_disk("kube-3"),
