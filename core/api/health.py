@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from core.api.status import SERVED, ComponentStatus, ConditionStatus, EnvironmentStatus, Health, Impact, NodeStatus
+from core.api.status import PODS_CONNECTED, SERVED, ComponentStatus, ConditionStatus, EnvironmentStatus, Health, Impact, NodeStatus
 from core.support.lazy_dataclasses import dataclass
 
 REACHABLE = "Reachable"
@@ -70,8 +70,9 @@ def _urgency(verdict: Verdict) -> tuple[int, bool, bool]:
 
 
 def _is_observed(verdict: Verdict) -> bool:
-    """Whether requests have shown an outage, and so its hop."""
-    return verdict.health == "down" and verdict.condition is not None and verdict.condition.type == SERVED
+    """Whether requests or packets have failed: visitors feel that, unlike a stopped scheduler."""
+    condition = verdict.condition
+    return condition is not None and condition.status == "False" and condition.type in (SERVED, PODS_CONNECTED)
 
 
 def _faults(component: ComponentStatus) -> Iterator[Verdict]:

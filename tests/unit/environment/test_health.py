@@ -97,3 +97,9 @@ def test_an_expired_host_certificate_is_an_outage_whatever_else_is_wrong_with_th
 def test_expired_certificates_of_the_cluster_stop_no_visitor() -> None:
     expired = ConditionStatus("CertificatesValid", "False", "Expired", "certificate etcd expired")
     assert status(replace(ALPHA, conditions=(expired,))).health == "degraded"
+
+
+def test_a_fault_that_visitors_feel_is_named_before_a_harmless_one() -> None:
+    hung = ConditionStatus("DaemonsRunning", "False", "Hung", "kube-1: kube-scheduler hangs")
+    lost = ConditionStatus("PodsConnected", "False", "PacketsLost", "full-sized packets do not pass")
+    assert status(replace(ALPHA, conditions=(hung, lost))).cause == f"alpha: {lost.message}"
