@@ -6,7 +6,16 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from core.api.status import PODS_CONNECTED, SERVED, ComponentStatus, ConditionStatus, EnvironmentStatus, Health, Impact, NodeStatus
+from core.api.status import (
+    PODS_CONNECTED,
+    SERVED,
+    ComponentStatus,
+    ConditionStatus,
+    EnvironmentStatus,
+    Health,
+    Impact,
+    NodeStatus,
+)
 from core.support.lazy_dataclasses import dataclass
 
 REACHABLE = "Reachable"

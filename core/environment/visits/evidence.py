@@ -62,7 +62,7 @@ async def _blocked(context: EnvironmentContext, finding: Finding, view: View) ->
 def _seen_from_here(context: EnvironmentContext, finding: Finding, views: Mapping[Route, View]) -> Finding:
     """Where no entrance answers over SSH, the view from here is the only evidence.
 
-    It shows an outage only if other machines answer, so that this computer is not the one that is cut off.
+    It shows an outage only if other machines of the cluster answer; if none does, the cluster's condition says so.
     """
     view = views.get(finding.route)
     if finding.health != "unknown" or view is None or any(door.machine in context.facts for door in view.answers):
@@ -71,7 +71,8 @@ def _seen_from_here(context: EnvironmentContext, finding: Finding, views: Mappin
         return Finding(view.route, "well", through=through)
     names = ", ".join(door.machine for door in view.answers)
     cause = f"no answer from {names}, neither over SSH nor on port {view.route.port}"
-    return Finding(view.route, "down", cause) if context.facts else finding
+    cluster = context.clusters.get(view.route.site)
+    return Finding(view.route, "down", cause) if cluster and cluster.boot_ids else finding
 
 
 def with_evidence(

@@ -42,8 +42,10 @@ async def test_a_new_cluster_gets_its_components_in_the_order_of_the_document(op
     assert "could not be checked" not in plan
 
     await operator.deploy(*components)
-    expected = ["db is ready", "Helm release shop", "raw objects of raw", "Deployment web"]
     finished = [text.split(": ")[1] for text in operator.lab.report.texts if ": finished in " in text]
+    # A pod that is ready at the first look leaves its step nothing to finish.
+    waited = ["db is ready"] if "db is ready" in finished else []
+    expected = ["Deployment db", *waited, "Helm release shop", "raw objects of raw", "Deployment web"]
     assert [title for title in finished if title in expected] == expected
     status = await operator.lab.component("shop")
     assert (status.namespace, status.version, status.ready_replicas, status.replicas) == ("shop", "1.0.0", 1, 1)

@@ -118,24 +118,35 @@ async def test_a_failed_job_degrades_and_is_named(
     await until(lab, "well")
 
 
-async def test_one_machine_without_ssh_degrades_and_a_host_without_it_is_down(lab: Applications) -> None:
+async def test_one_machine_without_ssh_degrades_and_a_host_that_answers_nobody_is_down(lab: Applications) -> None:
     machine = await machine_of(lab, "box")
     await lab.inject("connection-refused", "kube-2")
     worker = await lab.backend.environments.status("lab")
+    await on(lab, machine, "systemctl stop docker")
     await lab.inject("connection-refused", machine)
     both = await lab.backend.environments.status("lab")
     await lab.clear()
+    await on(lab, machine, "systemctl start docker")
     assert worker.health == "degraded" and worker.cause.startswith("alpha: no answer from kube-2")
     assert both.health == "down" and both.cause.startswith(f"box: its only machine does not answer ({machine})")
     assert "this computer" in both.cause
 
 
-async def test_a_cluster_without_ssh_is_down_only_if_its_api_is_away_too(lab: Applications) -> None:
-    for machine in await lab.machines():
-        await lab.inject("connection-refused", machine)
-    with_api = await lab.backend.environments.status("lab")
-    await lab.inject("api-away")
-    gone = await lab.backend.environments.status("lab")
-    await lab.clear()
-    assert (with_api.health, gone.health) == ("degraded", "down")
+async def test_a_cluster_without_ssh_is_down_only_if_it_serves_nobody_either(lab: Applications) -> None:
+    machines = await lab.machines()
+
+    async def without_ssh(*faults: str) -> EnvironmentStatus:
+        for machine in machines:
+            await lab.inject("connection-refused", machine)
+        for fault in faults:
+            await lab.inject(fault)
+        status = await lab.backend.environments.status("lab")
+        await lab.clear()
+        return status
+
+    with_api, serving = await without_ssh(), await without_ssh("api-away")
+    await on(lab, "gateway-1", "systemctl stop haproxy")
+    gone = await without_ssh("api-away")
+    await on(lab, "gateway-1", "systemctl start haproxy")
+    assert (with_api.health, serving.health, gone.health) == ("degraded", "unknown", "down")
     assert gone.cause.startswith("alpha: no machine answers (kube-1, kube-2, gateway-1)")

@@ -23,8 +23,8 @@ async def test_only_a_claim_waits_for_a_storage_add_on_that_crashes(lab: Lab) ->
     assert "the log of storage ends with: " in warning
     assert "`addons.storage: false`" in warning
     cluster = await lab.until(lambda cluster: not is_ready(cluster))
-    assert [condition.type for condition in cluster.conditions if condition.status != "True"] == ["AddonsReady"]
-    assert "the log of storage ends with: " in cluster.conditions[-1].message
+    [unmet] = (condition for condition in cluster.conditions if condition.status != "True")
+    assert unmet.type == "AddonsReady" and "the log of storage ends with: " in unmet.message
     assert [step["id"] for step in await lab.plan()] == ["alpha/storage"]
 
     outcome = await lab.deploy(WITH_STORAGE.replace("replicas: 1", "replicas: 2") + DATABASE)
