@@ -79,9 +79,12 @@ def _urgency(verdict: Verdict) -> tuple[int, bool, bool]:
 
 
 def _is_observed(verdict: Verdict) -> bool:
-    """Whether requests or packets have failed: visitors feel that, unlike a stopped scheduler."""
-    condition = verdict.condition
-    return condition is not None and condition.status == "False" and condition.type in (SERVED, PODS_CONNECTED)
+    """Whether requests or packets have failed: visitors feel that, unlike a stopped scheduler.
+
+    Another outage of a cluster, such as DNS without a replica, explains its lost packets.
+    """
+    observed = (SERVED, PODS_CONNECTED) if verdict.health == "degraded" else (SERVED,)
+    return verdict.condition is not None and verdict.condition.type in observed and verdict.health != "unknown"
 
 
 def _faults(component: ComponentStatus) -> Iterator[Verdict]:

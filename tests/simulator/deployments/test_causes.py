@@ -122,11 +122,12 @@ async def test_one_machine_without_ssh_degrades_and_a_host_that_answers_nobody_i
     machine = await machine_of(lab, "box")
     await lab.inject("connection-refused", "kube-2")
     worker = await lab.backend.environments.status("lab")
-    await on(lab, machine, "systemctl stop docker")
+    async with lab.engine() as engine:
+        await engine.stop("blog", "blog")
     await lab.inject("connection-refused", machine)
     both = await lab.backend.environments.status("lab")
     await lab.clear()
-    await on(lab, machine, "systemctl start docker")
+    await lab.deployed_as(DOCUMENT)
     assert worker.health == "degraded" and worker.cause.startswith("alpha: no answer from kube-2")
     assert both.health == "down" and both.cause.startswith(f"box: its only machine does not answer ({machine})")
     assert "this computer" in both.cause
