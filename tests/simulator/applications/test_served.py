@@ -107,7 +107,8 @@ async def test_a_stopped_haproxy_is_named(lab: Applications) -> None:
     declared, _, _ = lab.backend.records.document_to_deploy("lab")
     async with lab.backend.records.context(declared) as context:
         await context.observe()
-        await context.run_on("gateway-1", "systemctl stop haproxy.service")
+        # The agent would start it again.
+        await context.run_on("gateway-1", "systemctl stop gondolier-gateway haproxy")
     assert not await is_served(lab, "web")
     assert (await cause_once(lab, "down")).startswith("web: port 8081: HAProxy on gateway-1 does not answer")
     await mend(lab)

@@ -136,18 +136,19 @@ async def test_one_machine_without_ssh_degrades_and_a_host_that_answers_nobody_i
 async def test_a_cluster_without_ssh_is_down_only_if_it_serves_nobody_either(lab: Applications) -> None:
     machines = await lab.machines()
 
-    async def without_ssh(*faults: str) -> EnvironmentStatus:
+    async def without_ssh(health: str, *faults: str) -> EnvironmentStatus:
         for machine in machines:
             await lab.inject("connection-refused", machine)
         for fault in faults:
             await lab.inject(fault)
-        status = await lab.backend.environments.status("lab")
+        status = await until(lab, health)
         await lab.clear()
         return status
 
-    with_api, serving = await without_ssh(), await without_ssh("api-away")
-    await on(lab, "gateway-1", "systemctl stop haproxy")
-    gone = await without_ssh("api-away")
-    await on(lab, "gateway-1", "systemctl start haproxy")
-    assert (with_api.health, serving.health, gone.health) == ("degraded", "unknown", "down")
+    with_api, serving = await without_ssh("degraded"), await without_ssh("unknown", "api-away")
+    # The agent would start HAProxy again.
+    await on(lab, "gateway-1", "systemctl stop gondolier-gateway haproxy")
+    gone = await without_ssh("down", "api-away")
+    assert with_api.cause.startswith("alpha: no answer from kube-1, kube-2, gateway-1")
+    assert serving.cause.startswith("alpha: visitors are served, but SSH gets no answer")
     assert gone.cause.startswith("alpha: no machine answers (kube-1, kube-2, gateway-1)")
