@@ -80,6 +80,8 @@ def _daemon(machine: str, unit: str, what: str = "", harm: Harm = Harm.NONE, who
     # The mask keeps the gateway agent from starting HAProxy again, and Docker's socket from starting the engine.
     stop = f"systemctl mask --runtime {unit}; systemctl stop {unit}"
     start = f"systemctl unmask --runtime {unit}; systemctl reset-failed; systemctl start {unit}"
+    # calico-node requires containerd, so systemd stops it too.
+    start += f" {_DAEMON}" if unit == "containerd" else ""
     return [
         _on(machine, f"{unit}_stopped", harm, what, stop, start),
         _on(machine, f"{unit}_hung", harm, what, f"{signal} STOP", f"{signal} CONT"),
