@@ -50,7 +50,7 @@ from core.store.machines import MachineRecord
 from core.store.replacements import pending_replacements as unwanted_machines
 from core.store.settings import read_settings
 from core.store.store import Store
-from core.store.surroundings import surroundings
+from core.store.surroundings import surroundings, use_copies
 from core.support.deadlines import SLOW_ANSWER
 from core.support.errors import Trouble
 from core.support.programs import Completed
@@ -80,6 +80,7 @@ class EnvironmentContext:
         self, store: Store, environment: Environment, *, removing: bool = False, taken: Iterable[str] = ()
     ) -> None:
         surroundings().admit(environment)
+        use_copies(store.home, environment.name)
         self.store = store
         self.declared = environment
         self.record_at_opening = store.environments.get(environment.name)
@@ -209,6 +210,7 @@ class EnvironmentContext:
                 *((("instead_of", replaced[0]),) if (replaced := unwanted.get(node.name)) and replaced[0] else ()),
                 *(("fenced", host["host"]) for host in fenced.values()),
                 *((("address", node.address),) if node.address else ()),
+                *((("restoring", ""),) if self.admission.restoring and self.cloud.keeps_machines else ()),
                 *self.environment.provider.machine_options(
                     self.environment.components, component, MachineName(node.name, node.role, node.index, node.pool)
                 ),

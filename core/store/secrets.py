@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 
 from core.model.parsing.encoding import EncodingError, decode_text
 from core.model.schema.secret import SecretReference
-from core.store.surroundings import read_named_file, surroundings
+from core.store.surroundings import read_named_file, read_named_variable
 from core.support.errors import Refusal
 
 
@@ -57,7 +57,7 @@ def read_secret_bytes(reference: SecretReference) -> bytes:
 
 
 def _variable(name: str) -> bytes:
-    value = surroundings().variable(name)
+    value = read_named_variable(name)
     if not value:
         raise Refusal(f"the variable {name}, which should contain a secret, is not set", fix="set it and try again")
     return value

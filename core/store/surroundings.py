@@ -7,17 +7,26 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from contextvars import ContextVar
+from pathlib import Path
 from typing import TYPE_CHECKING, NoReturn
+from urllib.parse import quote, unquote
 
 from core.store.home import expand_path
+from core.store.keys import keys_directory, read_private
 from core.support.errors import Refusal
 
 if TYPE_CHECKING:
     from core.model.schema.declaration import Declaration
 
 AGENT_SOCKET = "SSH_AUTH_SOCK"
+
+COPIES = "named/"
+"""The folder, among an environment's keys, with a backup's copies of files and variables that this computer lacks."""
+
+_copies: dict[str, Path] = {}
+"""The copies of the environments that this process has opened, by "file:PATH" or "env:VARIABLE"."""
 
 
 class Surroundings:
@@ -95,5 +104,57 @@ def default_surroundings(default: Surroundings) -> Iterator[None]:
 
 def read_named_file(path: str) -> bytes:
     """The content of a file that a document names. Raises `OSError`, or `Refusal` if it may not be read."""
-    sent = surroundings().sent_file(path)
-    return expand_path(path).read_bytes() if sent is None else sent
+    if (sent := surroundings().sent_file(path)) is not None:
+        return sent
+    try:
+        return expand_path(path).read_bytes()
+    except OSError:
+        if (copy := _copy(f"file:{path}")) is None:
+            raise
+        return copy
+
+
+def read_named_variable(name: str) -> bytes | None:
+    """The content of a variable that a document names. Raises `Refusal` if it may not be read."""
+    return surroundings().variable(name) or _copy(f"env:{name}")
+
+
+def _copy(secret: str) -> bytes | None:
+    return read_private(_copies[secret]) if secret in _copies and surroundings().is_own else None
+
+
+def original(secret: str) -> bytes | None:
+    """The user's own "file:PATH" or "env:VARIABLE"; None if it is missing, and on a server."""
+    kind, _, name = secret.partition(":")
+    if surroundings().is_own:
+        with suppress(OSError):
+            return expand_path(name).read_bytes() if kind == "file" else surroundings().variable(name) or None
+    return None
+
+
+def copy_name(secret: str) -> str:
+    """The path of a secret's copy below an environment's keys."""
+    return COPIES + quote(secret, safe=":~")
+
+
+def kept_copy(home: Path, environment: str, secret: str) -> Path:
+    return keys_directory(home, environment) / copy_name(secret)
+
+
+def is_wanted(key: str) -> bool:
+    """Whether a home takes this file of a backup's keys: a copy only in place of a missing original."""
+    if not key.startswith(COPIES):
+        return True
+    return surroundings().is_own and original(unquote(key.removeprefix(COPIES))) is None
+
+
+def use_copies(home: Path, environment: str) -> dict[str, Path]:
+    """Let an environment's copies stand in for their originals, and return them.
+
+    One whose original is back is deleted: it would get old unnoticed.
+    """
+    copies = {unquote(path.name): path for path in sorted((keys_directory(home, environment) / COPIES).glob("*:*"))}
+    for secret in [secret for secret in copies if original(secret) is not None]:
+        copies.pop(secret).unlink(missing_ok=True)
+    _copies.update(copies)
+    return copies

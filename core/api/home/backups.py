@@ -39,12 +39,17 @@ class BackupFile:
 
 @dataclass(frozen=True, slots=True)
 class RestorePoint:
-    """A backup or a snapshot of `environment` that can be read; a snapshot needs no passphrase."""
+    """A backup or a snapshot of `environment` that can be read; a snapshot needs no passphrase.
+
+    With `onto_draft`, the restore takes the caller's draft and its machines. Without it, it does so only if the draft
+    has replaced a machine that does not answer.
+    """
 
     environment: str
     file: Location
     with_volumes: bool = True
     passphrase: str = field(default="", repr=False)
+    onto_draft: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -150,7 +155,7 @@ class RestoresApi(Protocol):
     async def restore(
         self, point: RestorePoint, printer: Printer, accepted: Collection[str] = (), *, roll_back: bool = False
     ) -> Outcome:
-        """Restore the clusters, or recreate the environment of a backup; drafts stay as they are."""
+        """Restore the clusters, or recreate the environment of a backup; the message ends with addresses to change."""
         ...
 
     async def describe_recovery(self, environment: str, cluster: str, accepted: Collection[str] = ()) -> Sequence[str]:

@@ -21,6 +21,14 @@ if TYPE_CHECKING:
 SNAPSHOT_PREFIX = "server:"
 """The prefix of "server:ENVIRONMENT/NAME", which names a snapshot or a backup on the server instead of a file."""
 
+UPLOAD_PREFIX = "upload:"
+"""Begins the `file` of a restore point that was sent to the server."""
+
+
+def is_on_server(file: object) -> bool:
+    """Whether the server has the file of a restore point."""
+    return str(file).startswith((SNAPSHOT_PREFIX, UPLOAD_PREFIX))
+
 
 @dataclass(frozen=True, slots=True)
 class DocumentFile:

@@ -12,6 +12,7 @@ from core.api.home.backups import RestorePoint
 from core.api.home.foreground import Outcome
 from core.api.home.printer import Printer
 from core.api.home.prompts import Passphrase
+from core.backend.maintenance.restore_site import Site, open_site, present_document
 from core.backend.records import Records
 from core.backend.runs.consent import consent_to
 from core.backend.runs.foreground import ForegroundRuns
@@ -27,6 +28,7 @@ from core.environment.backups.importing import UnlockedExport, verify_checksum
 from core.environment.backups.restore_source import (
     RestoreSource,
     backup_source,
+    is_recreated,
     lost_keys,
     provisional_import,
     snapshot_source,
@@ -54,10 +56,10 @@ from core.environment.restore.stages import prepare_restores, recovery_stages, r
 from core.operations.journaling import OpenEntry
 from core.store.buckets.path import Location
 from core.store.documents import parse_stored
+from core.store.drafts import Draft
 from core.store.export_file import ExportFile, read_header
 from core.store.keys import keys_directory
 from core.store.protection import is_protected, save_protection
-from core.support.errors import Refusal
 
 
 class Restores:
@@ -87,11 +89,12 @@ class Restores:
         """What a restore would do, in sentences. Raises the `Refusal` that it would, as far as that can be known."""
         source = self._source(point)
         name, backup = source.environment, source.backup
-        if backup is not None and self._store.environments.get(name) is None:
-            backup.refuse(self._store, recreate_machines=True)
+        if backup is not None and is_recreated(self._store, source):
+            if not (has_draft := self._store.environments.get(name) is not None):
+                backup.refuse(self._store, recreate_machines=True)
             return [
                 f"environment {name} is not in this home: it is recreated from the file, "
-                "with its keys and the state of that time",
+                f"with its keys and the state of that time{', on the machines of the new document' * has_draft}",
                 "machines that it still has elsewhere are taken over and lose what was changed since; "
                 "others are recreated",
                 *volume_notes(source),
@@ -105,43 +108,55 @@ class Restores:
                 "its clusters go back to the state of that time; what was changed in Kubernetes since is lost",
                 *volume_notes(source),
             ]
-        async with self._observed(name, self._document(name)) as context:
+        async with open_site(self._records, source, onto_draft=point.onto_draft) as site:
+            context = site.context
             targets, consent = await self._examine(context, source, accepted, roll_back=roll_back)
             counts = [await describe_newer_objects(context.clusters[target.cluster], target) for target in targets]
             notes = [*volume_notes(source, context), *_notes(context, source, targets, roll_back=roll_back)]
-            return [*loss_lines(consent.planned), *counts, *notes]
+            return [*loss_lines(consent.planned), *counts, *site.notes, *notes]
 
     async def restore(
         self, point: RestorePoint, printer: Printer, accepted: Collection[str] = (), *, roll_back: bool = False
     ) -> Outcome:
         """Restore from a file that `restore_point` has checked."""
         source = self._source(point)
-        outcome = await self.restore_from(source, printer, accepted, roll_back=roll_back)
+        outcome = await self.restore_from(source, printer, accepted, roll_back=roll_back, onto_draft=point.onto_draft)
         if outcome.good and source.backup and source.backup.label:
             # The restored records were written before this backup was verified, so record that again.
             record_verified(self._store, source.backup.label)
         return outcome
 
     async def restore_from(
-        self, source: RestoreSource, printer: Printer, accepted: Collection[str] = (), *, roll_back: bool = False
+        self,
+        source: RestoreSource,
+        printer: Printer,
+        accepted: Collection[str] = (),
+        *,
+        roll_back: bool = False,
+        onto_draft: bool = False,
     ) -> Outcome:
-        """Take clusters back to their snapshots, or make a backup's environment again; drafts stay as they are."""
+        """Take clusters back to their snapshots, or make a backup's environment again; see `RestorePoint`."""
         name, record = source.environment, self._store.environments.get(source.environment)
         if record is not None or source.backup is None:
             self._refuse_forbidden(name)
+        is_new = record is None or record.document is None
+        onto_draft |= is_new and record is not None
         with (
             self._records.journal.entry("restore", environment=name, subject=name) as entry,
             provisional_import(self._store, source, self._clusters(name) if record else ()),
         ):
-            async with self._observed(name, self._document(name)) as context:
-                if record is None or record.document is None:
+            async with open_site(self._records, source, onto_draft=onto_draft) as site:
+                context = site.context
+                if is_new:
                     reclaim_machines(context)
                 targets, consent = await self._examine(context, source, accepted, roll_back=roll_back)
-                warnings = [*_loss_warnings(consent), *_notes(context, source, targets, roll_back=roll_back)]
+                notes = [*site.notes, *_notes(context, source, targets, roll_back=roll_back)]
+                warnings = [*_loss_warnings(consent), *notes]
                 if roll_back:
-                    return await self._roll_back(context, source, targets, printer, entry, warnings=warnings)
+                    return await self._roll_back(site, source, targets, printer, entry, warnings=warnings)
                 stages = _with_warnings(warnings, restore_stages(context, source, targets))
-                return await self._execute(context, self._run_request(context), stages, printer, entry)
+                outcome = await self._execute(context, self._run_request(context, site.draft), stages, printer, entry)
+                return await site.with_addresses(outcome)
 
     async def _examine(
         self, context: EnvironmentContext, source: RestoreSource, accepted: Collection[str], *, roll_back: bool
@@ -156,7 +171,7 @@ class Restores:
 
     async def _roll_back(
         self,
-        context: EnvironmentContext,
+        site: Site,
         source: RestoreSource,
         targets: Sequence[Target],
         printer: Printer,
@@ -165,6 +180,7 @@ class Restores:
         warnings: Sequence[str],
     ) -> Outcome:
         """Document, versions and restores are recorded in one transaction: from then on, every run goes back."""
+        context = site.context
 
         def report(text: str, level: Level = "info") -> None:
             printer.line("", "", level, text)
@@ -175,7 +191,7 @@ class Restores:
             restores = await prepare_restores(context, source, targets, report)
             volumes = await plan_volume_restore(context, source)
 
-        present = self._run_request(context)
+        present = self._run_request(context, site.draft)
 
         def prepare() -> None:
             present.prepare()
@@ -185,10 +201,13 @@ class Restores:
             record_volume_restore(context, volumes)
 
         run_request = replace(present, document=former_document(context.declared, targets), prepare=prepare)
-        async with self._observed(context.name, run_request.document) as former:
-            former.ownership = context.ownership
+        async with self._records.context(parse_stored(run_request.document, context.name)) as former:
+            former.keep_as_installed(rebuild=True)
+            former.ownership, former.assumed_gone = context.ownership, context.assumed_gone
+            await former.observe()
             stages = _with_warnings(warnings, requested_restore_stages(former, list(restores), volumes))
-            return await self._execute(former, run_request, stages, printer, entry)
+            outcome = await self._execute(former, run_request, stages, printer, entry)
+            return await replace(site, context=former).with_addresses(outcome)
 
     async def describe_recovery(self, environment: str, cluster: str, accepted: Collection[str] = ()) -> list[str]:
         """What a recovery would do, in sentences. Raises the `Refusal` that it would."""
@@ -212,9 +231,11 @@ class Restores:
     async def _recoverable(
         self, environment: str, name: str, accepted: Collection[str]
     ) -> AsyncIterator[tuple[EnvironmentContext, Consent]]:
-        self._records.deployed(environment)
+        declared = self._records.deployed(environment)
         self._refuse_forbidden(environment)
-        async with self._observed(environment, self._document(environment)) as context:
+        async with self._records.context(declared) as context:
+            context.keep_as_installed(rebuild=True)
+            await context.observe()
             cluster = named_cluster(context, name)
             await refuse_recovery(cluster)
             await preflight(context)
@@ -235,30 +256,13 @@ class Restores:
         self._records.refuse_guarded("deploy", environment, "")
         require_no_active_run(self._store, environment)
 
-    def _document(self, environment: str) -> str:
-        """The deployed document; an environment that has none has nothing to lose by its draft."""
-        if deployed := self._records.record(environment).document:
-            return deployed
-        if draft := self._records.draft_to_deploy(environment):
-            return draft.document
-        fix = "deploy its document first, then restore again"
-        raise Refusal("nothing is deployed that the backup could be restored into", where=environment, fix=fix)
-
     def _clusters(self, environment: str) -> list[str]:
-        return [cluster.name for cluster in parse_stored(self._document(environment), environment).clusters()]
+        declared = parse_stored(present_document(self._records, environment), environment)
+        return [cluster.name for cluster in declared.clusters()]
 
-    @asynccontextmanager
-    async def _observed(self, environment: str, document: str) -> AsyncIterator[EnvironmentContext]:
-        async with self._records.context(parse_stored(document, environment)) as context:
-            context.keep_as_installed(rebuild=True)
-            await context.observe()
-            yield context
-
-    def _run_request(self, context: EnvironmentContext) -> RunRequest:
+    def _run_request(self, context: EnvironmentContext, draft: Draft | None = None) -> RunRequest:
         record = context.record_at_opening or self._records.record(context.name)
-        _, text, draft = (
-            (None, record.document, None) if record.document else self._records.document_to_deploy(context.name)
-        )
+        text = draft.document if draft else record.document or ""
         protect = partial(save_protection, self._store, context.name, (draft and context.declared.protected) or None)
         return RunRequest(context.name, "restore", text, base=record.version, draft=draft, prepare=protect)
 

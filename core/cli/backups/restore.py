@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
 
+from core.api.team.interface import is_on_server
 from core.cli.arguments import (
     CLUSTER,
     Targets,
@@ -17,14 +19,25 @@ from core.cli.arguments import (
 from core.cli.backups.locations import LocationType
 from core.cli.backups.passphrase import passphrase_option, read_passphrase
 from core.cli.consent import accept_loss_option
+from core.cli.environments.document_files import NamedDocument, read_document_file
+from core.cli.output import say
 from core.cli.running import require_name, run, run_foreground, run_options
+from core.support.errors import Refusal
 
 if TYPE_CHECKING:
+    from core.api.backend import BackendApi
+    from core.api.home.backups import RestorePoint
     from core.api.local.files import Location
 
 
 @click.command()
 @click.argument("file", type=LocationType(exists=True, on_server=True))
+@click.option(
+    "--document",
+    metavar="FILE",
+    type=click.Path(exists=True, dir_okay=False, path_type=Path),
+    help="Restore onto the machines of this document, such as a new one in place of a lost one.",
+)
 @click.option("-y", "--yes", is_flag=True, help="Do not ask for the name.")
 @click.option("--roll-back", is_flag=True, help="Undo an upgrade: also go back to the versions of that time.")
 @click.option("--no-volumes", is_flag=True, help="Leave the data of volumes as it is, even if FILE has some.")
@@ -34,6 +47,7 @@ if TYPE_CHECKING:
 def restore(
     file: Location,
     *,
+    document: Path | None,
     yes: bool,
     roll_back: bool,
     no_volumes: bool,
@@ -45,8 +59,10 @@ def restore(
 
     FILE is a backup, or a snapshot that this home has taken; server:ENVIRONMENT/NAME is one that the server has.
     """
-    passphrase = partial(read_passphrase, passphrase_file, new=False)
+    named, passphrase = document and read_document_file(document), partial(read_passphrase, passphrase_file, new=False)
     point = run(lambda backend: backend.restores.restore_point(file, passphrase, with_volumes=not no_volumes))
+    if named:
+        point = _onto(point, named)
     if not yes:
         lines = run(lambda backend: backend.restores.describe_restore(point, accepted, roll_back=roll_back))
         _confirm(lines, point.environment, "restore")
@@ -54,6 +70,20 @@ def restore(
         lambda backend, out: backend.restores.restore(point, out, accepted, roll_back=roll_back),
         as_json=as_json,
     )
+
+
+def _onto(point: RestorePoint, document: NamedDocument) -> RestorePoint:
+    """Save the document as the draft, as `up` does, on the side that restores."""
+
+    async def save(backend: BackendApi) -> str:
+        if document.environment != point.environment:
+            what = f"the document declares {document.environment}, but the backup is of {point.environment}"
+            raise Refusal(what, where=str(document.file), fix=f"write `environment: {point.environment}`")
+        return await document.save(backend)
+
+    for warning in run(save, local=not is_on_server(point.file)).splitlines()[1:]:
+        say(warning, err=True)
+    return replace(point, onto_draft=True)
 
 
 @click.command()

@@ -91,7 +91,7 @@ def judge(host: str, status: Status, addresses: Collection[str], now: float) -> 
 
 
 def _cause(host: str, status: Status, addresses: Collection[str]) -> str:
-    records = ", ".join(_dns_record(host, address) for address in sorted(addresses))
+    records = ", ".join(dns_record(host, address) for address in sorted(addresses))
     records = f"the DNS record{'s' if len(addresses) > 1 else ''} {records}"
     strays = f"the name leads to {', '.join(status.strays)}; set {records}; " if status.strays else ""
     retry = f"; the next attempt is at {_date(status.retry)}" if status.retry else ""
@@ -105,7 +105,7 @@ def _cause(host: str, status: Status, addresses: Collection[str]) -> str:
     }.get(status.state, "")
 
 
-def _dns_record(host: str, address: str) -> str:
+def dns_record(host: str, address: str) -> str:
     """Describe the A record that a host name needs.
 
     An inventory may know a gateway only by a name or an IPv6 address.

@@ -15,6 +15,7 @@ from zipfile import ZipFile
 from core.cluster.etcd.snapshots import cluster_of
 from core.engine.lock import acquire
 from core.environment.access.ownership_marks import EXPORTED, home_location
+from core.environment.backups.named_secrets import named_secrets
 from core.providers.state_files import assignments_file
 from core.store.buckets.path import Location
 from core.store.documents import is_simulated
@@ -84,10 +85,14 @@ def _members(store: Store, environment: str) -> Iterator[tuple[str, bytes]]:
     yield ROWS, store.export_environment(environment)
     if (hosts := assignments_file(store.home, environment)).exists():
         yield HOSTS, hosts.read_bytes()
+    for name, content in (_keys(store, environment) | named_secrets(store, environment)).items():
+        yield f"{KEYS}{name}", content
+
+
+def _keys(store: Store, environment: str) -> dict[str, bytes]:
     keys = keys_directory(store.home, environment)
-    for path in sorted(keys.rglob("*")):
-        if path.is_file() and not is_scratch(path.relative_to(keys)):
-            yield f"{KEYS}{path.relative_to(keys).as_posix()}", path.read_bytes()
+    files = {path.relative_to(keys): path for path in sorted(keys.rglob("*")) if path.is_file()}
+    return {name.as_posix(): path.read_bytes() for name, path in files.items() if not is_scratch(name)}
 
 
 def _manifest(store: Store, environment: str) -> dict[str, Any]:

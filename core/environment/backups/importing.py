@@ -19,6 +19,7 @@ from core.store.export_file import ExportFile, unlock, verify_checksum
 from core.store.home import home_identity
 from core.store.keys import keys_directory, open_private_file, write_private
 from core.store.store import Store
+from core.store.surroundings import is_wanted
 from core.store.transfer import read_rows
 from core.support.errors import Refusal
 from core.support.scratch import is_scratch
@@ -58,9 +59,9 @@ class UnlockedExport:
 
     @property
     def keys(self) -> dict[str, bytes]:
-        """The private files by their path below the environment's keys."""
+        """The private files by their path below the environment's keys, without copies that are not needed here."""
         with self._open() as archive:
-            return {name: archive.read(f"{KEYS}{name}") for name in _PrefixedMembers(self, KEYS)}
+            return {name: archive.read(f"{KEYS}{name}") for name in _PrefixedMembers(self, KEYS) if is_wanted(name)}
 
     @property
     def snapshots(self) -> Mapping[str, bytes]:

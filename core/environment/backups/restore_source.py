@@ -15,14 +15,22 @@ from core.cluster.etcd.snapshots import cluster_of
 from core.cluster.spec.certificates import missing_authorities
 from core.cluster.spec.pki import Pki
 from core.engine.lock import acquire
-from core.environment.backups.exporting import SNAPSHOTS
+from core.environment.backups.exporting import ROWS, SNAPSHOTS
 from core.environment.backups.importing import UnlockedExport
 from core.environment.backups.volume_index import Volume, saved_volumes
+from core.environment.checks.permitted_changes import is_same_provider
 from core.providers.state_files import assignments_file
 from core.store.buckets.path import Location
+from core.store.documents import parse_stored
 from core.store.keys import discard_directory, keys_directory, open_private_file, read_private, write_private
+from core.store.own_draft import draft_of
 from core.store.store import Store
+from core.store.surroundings import surroundings
+from core.store.transfer import read_rows
 from core.support.errors import Refusal
+
+_ASIDE = "(drafts)"
+"""The name, which no document can have, under which drafts wait during a transaction."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,6 +127,20 @@ def lost_keys(store: Store, backup: UnlockedExport, clusters: Collection[str]) -
     return {directory / name: backup_keys[name] for name in missing if is_needed(name)}
 
 
+def is_recreated(store: Store, source: RestoreSource) -> bool:
+    """Whether a restore brings the whole environment: the home lacks it, or has only drafts for the same provider."""
+    name, backup = source.environment, source.backup
+    if backup is None or store.environments.get(name) is None:
+        return backup is not None
+    # On a server, roles and tasks are bound to the identity that the environment has there.
+    if store.deployments.latest(name) or any(keys_directory(store.home, name).glob("*")) or not surroundings().is_own:
+        return False
+    draft, document = draft_of(store, name), read_rows(backup.read(ROWS))["environments"][0]["document"]
+    return bool(
+        draft and document and is_same_provider(*(parse_stored(text, name) for text in (document, draft.document)))
+    )
+
+
 @contextmanager
 def provisional_import(store: Store, source: RestoreSource, clusters: Collection[str]) -> Iterator[None]:
     """Import what only the backup has, the environment or lost keys; nothing is overwritten.
@@ -126,9 +148,13 @@ def provisional_import(store: Store, source: RestoreSource, clusters: Collection
     Without these files, the machines could not be checked. They are removed if the block raises before recording a run.
     """
     name, undo = source.environment, ExitStack()
-    if source.backup is not None and store.environments.get(name) is None:
-        source.backup.import_into(store, recreate_machines=True)
-        undo.callback(_forget, store, name, source.snapshots)
+    if source.backup is not None and is_recreated(store, source):
+        authors = {draft.author for draft in store.drafts.list(name)} if store.environments.get(name) else set()
+        if authors:
+            _import_under_drafts(store, source.backup, authors)
+        else:
+            source.backup.import_into(store, recreate_machines=True)
+        undo.callback(_forget, store, name, source.snapshots, authors)
     elif source.backup is not None:
         _write_locked(store, name, lost_keys(store, source.backup, clusters), undo)
     latest = store.deployments.latest(name)
@@ -145,14 +171,34 @@ def _write_locked(store: Store, environment: str, files: dict[Path, bytes], undo
     try:
         for path, content in files.items():
             write_private(path, content)
-            undo.callback(path.unlink)
+            undo.callback(path.unlink, missing_ok=True)
     finally:
         lock.release()
 
 
-def _forget(store: Store, environment: str, snapshots: Collection[str]) -> None:
-    """Remove an environment that was just imported; the file still has all of it."""
-    store.environments.delete(environment)
+def _import_under_drafts(store: Store, backup: UnlockedExport, authors: Collection[str]) -> None:
+    """Import a backup in place of an environment that has only drafts, and keep those."""
+    name = backup.environment
+    with store.transaction():
+        _move_drafts(store, name, _ASIDE, authors)
+        backup.import_into(store, recreate_machines=True)
+        _move_drafts(store, _ASIDE, name, authors)
+
+
+def _move_drafts(store: Store, source: str, target: str, authors: Collection[str]) -> None:
+    for draft in reversed(store.drafts.list(source)):
+        if draft.author in authors:
+            store.drafts.save(target, draft.document, draft.author)
+            store.attachments.copy(source, target, draft.document)
+    store.environments.delete(source)
+
+
+def _forget(store: Store, environment: str, snapshots: Collection[str], authors: Collection[str]) -> None:
+    """Remove an environment that was just imported, except for these authors' drafts; the file has all the rest."""
+    with store.transaction():
+        _move_drafts(store, environment, _ASIDE, authors)
+        if store.environments.get(_ASIDE):
+            _move_drafts(store, _ASIDE, environment, authors)
     discard_directory(keys_directory(store.home, environment))
     assignments_file(store.home, environment).unlink(missing_ok=True)
     directory = store.home / "snapshots" / environment

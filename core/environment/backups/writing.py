@@ -12,6 +12,7 @@ from core.engine.step import Report
 from core.environment.backups.exporting import export_archive
 from core.environment.backups.freshness import record_scheduled
 from core.environment.backups.listing import describe_backup
+from core.environment.backups.named_secrets import lacking
 from core.environment.backups.retention import expired_backups, is_scheduled, scheduled_backup_name, scheduled_backups
 from core.environment.backups.verification import verify_backup
 from core.environment.backups.volume_index import Volume
@@ -37,6 +38,8 @@ async def write_backup(
     """Write the environment with these snapshots and volumes. After a `Trouble`, nothing is left of the file."""
     with export_archive(context.store, context.name, file, passphrase, snapshots, volumes=len(volumes)) as archive:
         await save_volumes(context, volumes, archive, report)
+    for text in lacking(context.store, context.name):
+        report(f"a restore on another computer also needs {text}")
 
 
 async def write_scheduled_backup(

@@ -20,8 +20,8 @@ def refuse_changes(store: Store, environment: Environment) -> None:
     Raises:
         Refusal: with every reason.
     """
-    provider_changes = list(_provider_changes(store, environment))
-    if provider_changes:
+    deployed = deployed_declaration(store, environment.name)
+    if deployed and (provider_changes := list(_provider_changes(deployed, environment))):
         fix = "undo the change, or use another environment name"
         raise Refusal("; ".join(provider_changes), where=environment.name, fix=fix)
     if kind_changes := list(_changed_kinds(store, environment)):
@@ -37,10 +37,13 @@ def refuse_changes(store: Store, environment: Environment) -> None:
         raise Refusal("; ".join(reasons), where=environment.name, fix=fix)
 
 
-def _provider_changes(store: Store, environment: Environment) -> Iterator[str]:
+def is_same_provider(deployed: Environment, environment: Environment) -> bool:
+    """Whether two documents agree in the provider's immutable fields."""
+    return not any(_provider_changes(deployed, environment))
+
+
+def _provider_changes(deployed: Environment, environment: Environment) -> Iterator[str]:
     """Changes of immutable provider fields."""
-    if (deployed := deployed_declaration(store, environment.name)) is None:
-        return
     before, after = deployed.provider, environment.provider
     names = ("kind",) if before.kind != after.kind else after.FIXED
     for name in names:

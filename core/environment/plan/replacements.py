@@ -109,7 +109,7 @@ async def _members(cluster: ClusterContext, nodes: Sequence[Node]) -> Sequence[M
     if len(voters := cluster.blueprint.voters) == 1 and voters[0] in (node.name for node in nodes):
         fix = (
             f"deploy with `control_plane.without: [{voters[0]}]`, which moves everything to a new machine first; "
-            "if it is lost, `gondolier restore FILE` with a backup"
+            "if it is lost, `gondolier restore FILE --document DOCUMENT` with a backup"
         )
         raise Refusal(f"{voters[0]} cannot be replaced: it is etcd's only voter", where=cluster.name, fix=fix)
     try:

@@ -19,6 +19,7 @@ from core.environment.context import EnvironmentContext
 from core.environment.machine_ownership import adopt_encryption_keys, raise_import_count
 from core.environment.plan.graph import deployment_graph
 from core.environment.restore.checks import Target
+from core.environment.restore.machines import give_up
 from core.support.errors import Trouble
 
 
@@ -52,6 +53,7 @@ def restore_stages(context: EnvironmentContext, source: RestoreSource, targets: 
             for name, restore in restores.items():
                 request_restore(context.clusters[name], restore)
             record_volume_restore(context, volumes)
+        await give_up(context)
         return await deployment_graph(context, volumes)
 
     return [start_restore, *_reencryption_stages(context, [target.cluster for target in targets])]
@@ -61,7 +63,12 @@ def requested_restore_stages(
     context: EnvironmentContext, names: Sequence[str], volumes: VolumeRestore | None
 ) -> list[Stage]:
     """The stages for clusters whose restores are already requested."""
-    return [lambda report: deployment_graph(context, volumes), *_reencryption_stages(context, names)]
+
+    async def start_restore(report: Report) -> Graph:
+        await give_up(context)
+        return await deployment_graph(context, volumes)
+
+    return [start_restore, *_reencryption_stages(context, names)]
 
 
 def recovery_stages(context: EnvironmentContext, name: str) -> list[Stage]:

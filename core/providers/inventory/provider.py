@@ -25,8 +25,8 @@ from core.support.errors import Refusal, Trouble, Unreachable
 
 _ANY = 99
 
-PREFLIGHT_TIMEOUT, ADOPTION_TIMEOUT = 5.0, 240.0
-"""Seconds that a host may take to answer: in the preflight, and when it is adopted."""
+PREFLIGHT_TIMEOUT, RESTORE_TIMEOUT, ADOPTION_TIMEOUT = 5.0, 12.0, 240.0
+"""Seconds that a host may take to answer: in the preflight, in that of a restore, and when it is adopted."""
 
 
 def open_provider(context: ProviderContext) -> InventoryCloud:
@@ -128,15 +128,16 @@ class InventoryCloud:
         return {self._architectures[spec.name] for spec in specs if spec.name in self._architectures}
 
     async def _obstacle(self, host: InventoryHost, spec: MachineSpec) -> Refusal | None:
+        is_restore = "restoring" in dict(spec.options)
         try:
-            facts = await self._inspect(host, spec, PREFLIGHT_TIMEOUT)
+            facts = await self._inspect(host, spec, RESTORE_TIMEOUT if is_restore else PREFLIGHT_TIMEOUT)
             self._architectures[spec.name] = facts.arch
             await _own_address(host, spec, facts)
         except Unreachable:
-            # The host may be booting, and `create` waits longer, but not for a host that was dead or for a mere
-            # stand-in.
-            is_hopeless = ("fenced", host.name) in spec.options or "stand_in" in dict(spec.options)
-            fix = "switch it on, or declare another host"
+            # The host may be booting, and `create` waits longer, but not for a host that was dead, for a mere
+            # stand-in, or in a restore, whose document may still name a lost one.
+            is_hopeless = is_restore or ("fenced", host.name) in spec.options or "stand_in" in dict(spec.options)
+            fix = "switch it on, or declare another host" + " and name the document with `--document`" * is_restore
             return Refusal("it does not answer", where=host.name, fix=fix) if is_hopeless else None
         except Refusal as refusal:
             return refusal

@@ -12,7 +12,7 @@ from core.api.home.foreground import Outcome
 from core.api.home.printer import Printer
 from core.api.home.prompts import Passphrase
 from core.api.home.trash import TrashListing
-from core.api.team.interface import SNAPSHOT_PREFIX
+from core.api.team.interface import SNAPSHOT_PREFIX, UPLOAD_PREFIX
 from core.api.team.tasks import StoredBackup
 from core.engine.step import Report
 from core.remote.client import Client, path_of
@@ -20,9 +20,6 @@ from core.remote.guardrails import refuse_guarded
 from core.remote.tasks import Reporting, Tasks
 from core.store.buckets.path import Location, require_new_file
 from core.support.errors import Refusal
-
-UPLOAD_PREFIX = "upload:"
-"""Begins the `file` of a restore point that was sent to the server."""
 
 
 class ServerBackups:
@@ -166,7 +163,8 @@ def _backups_path(environment: str) -> str:
 
 def _restoring(point: RestorePoint, accepted: Collection[str], roll_back: bool) -> dict[str, object]:
     if str(point.file).startswith(SNAPSHOT_PREFIX):
-        source = {"snapshot": str(point.file).partition("/")[2]}
+        source: dict[str, object] = {"snapshot": str(point.file).partition("/")[2]}
     else:
         source = {"upload": str(point.file).removeprefix(UPLOAD_PREFIX), "passphrase": point.passphrase}
+    source |= {"draft": True} if point.onto_draft else {}
     return {**source, "volumes": point.with_volumes, "roll_back": roll_back, "accept_losses": list(accepted)}

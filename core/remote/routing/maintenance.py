@@ -13,13 +13,13 @@ from core.api.home.orphans import Orphan, OrphansApi
 from core.api.home.prompts import Passphrase
 from core.api.home.trash import TrashApi, TrashListing
 from core.api.home.versions import ClusterVersions, KnownVersions, VersionsApi
-from core.api.team.interface import SNAPSHOT_PREFIX
+from core.api.team.interface import SNAPSHOT_PREFIX, is_on_server
 from core.cluster.encryption.snapshot_label import read_label
 from core.engine.step import Report
 from core.model.schema.providers import OpenStack
 from core.remote.client import Client
 from core.remote.parts.environments import ServerEnvironments
-from core.remote.parts.files import UPLOAD_PREFIX, ServerFiles
+from core.remote.parts.files import ServerFiles
 from core.remote.routing.places import Places, Router
 from core.store.buckets.path import Location
 from core.support.errors import Refusal
@@ -59,7 +59,7 @@ class _RestoreRouter(Router):
 
     async def is_local(self, subject: object) -> bool:
         if isinstance(subject, RestorePoint):
-            return not str(subject.file).startswith((SNAPSHOT_PREFIX, UPLOAD_PREFIX))
+            return not is_on_server(subject.file)
         return await super().is_local(subject)
 
 

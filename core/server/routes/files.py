@@ -87,6 +87,7 @@ class Restore(Acceptance):
     passphrase: str = Field("", max_length=1000, repr=False)
     volumes: Boolean = True
     roll_back: Boolean = False
+    draft: Boolean = Field(False, description="Restore onto the machines of the caller's draft.")
 
 
 @router.post("/uploads", status_code=201, openapi_extra={"requestBody": {"content": BINARY}})
@@ -192,8 +193,9 @@ async def list_snapshots(request: Member) -> list[str]:
 async def describe_restore(request: Member, restore: Restore) -> list[str]:
     """What a restore would do, in sentences."""
     order = await _restoring(request, restore)
-    point = await restore_point(request.service, request.backend, request.name, order, restore.passphrase)
-    return await request.backend.restores.describe_restore(point, restore.accept_losses, roll_back=restore.roll_back)
+    backend = request.service.backend(request.caller.name, order)
+    point = await restore_point(request.service, backend, request.name, order, restore.passphrase)
+    return await backend.restores.describe_restore(point, restore.accept_losses, roll_back=restore.roll_back)
 
 
 @router.post("/environments/{environment}/restore", status_code=202)
@@ -204,6 +206,16 @@ async def restore_environment(request: Member, queue: Queue, restore: Restore) -
 
 
 async def _restoring(request: EnvironmentRequest, restore: Restore) -> Order:
+    order = await _restoring_from(request, restore)
+    if not restore.draft:
+        return order
+    request.caller.require("deploy", request.name)
+    if (draft := await request.call(request.service.store.drafts.of, request.name, request.caller.name)) is None:
+        raise Refusal("you have no draft to restore onto", where=request.name, fix="save the document first")
+    return replace(order, document=draft.document, base=draft.base)
+
+
+async def _restoring_from(request: EnvironmentRequest, restore: Restore) -> Order:
     names = await list_snapshots(request)
     if restore.upload is None and restore.snapshot.endswith(SUFFIX):
         await request.call(stored_backups.find_backup, request.record, restore.snapshot)

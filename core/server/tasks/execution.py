@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import dataclasses
 from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
@@ -201,4 +202,4 @@ async def restore_point(
     point = await backend.restores.restore_point(file, known_passphrase(passphrase), with_volumes=order.volumes)
     if point.environment != environment:
         raise Refusal(f"the file is of environment {point.environment}", where=environment)
-    return point
+    return replace(point, onto_draft=order.document is not None)
