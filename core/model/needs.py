@@ -12,7 +12,7 @@ from pydantic import BaseModel
 from core.model.base import BaseComponent, Path, own_fields
 from core.model.schema.api_server import Oidc
 from core.model.schema.declaration import Declaration
-from core.model.schema.duties import Acme
+from core.model.schema.duties import Acme, Backups
 from core.model.schema.providers import Kubeconfig, Nspawn, OpenStack
 from core.model.schema.registry import Registry
 from core.model.schema.release import OCI, HelmRelease
@@ -58,6 +58,7 @@ FIELDS: Mapping[tuple[type[BaseModel], str], tuple[Kind, Callable[[Any], object]
     (Registry, "ca"): ("file", None),
     (Oidc, "ca"): ("file", None),
     (Acme, "ca"): ("file", None),
+    (Backups, "ca"): ("file", None),
     (SshLogin, "address"): ("host", None),
     (SshLogin, "key_file"): ("file", None),
     (SshLogin, "ssh_config"): ("ssh_config", None),

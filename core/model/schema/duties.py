@@ -1,4 +1,4 @@
-"""The models of what machines do by themselves: they order the certificates of host names, and send alerts."""
+"""The models of what machines do by themselves: they order certificates, send alerts and write backups."""
 
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ from core.model.schema.strings import FilePath, Line
 from core.support.chat_formats import FORMATS, Format
 
 LETS_ENCRYPT = "https://acme-v02.api.letsencrypt.org/directory"
+_CRON = "cron's five fields in UTC, such as `0 3 * * *`"
 
 
 class ExternalAccount(Declared):
@@ -48,3 +49,22 @@ class Alerts(Declared):
         if self.format and not self.webhook:
             raise invalid_value("a format only beside a `webhook`")
         return self
+
+
+class Backups(Declared):
+    """The machines get the store's credentials; the passphrase stays with the operator.
+
+    `ca` is the path of a PEM file on the operator's computer.
+    """
+
+    bucket: Line = Field(description="s3://BUCKET/FOLDER")
+    endpoint: Line | None = Field(None, description="the URL of a store other than Amazon's")
+    region: Line | None = Field(None, description="the store's region")
+    ca: FilePath | None = Field(None, description="the path of a PEM file with the store's certificate authority")
+    access_key_id: SecretReference = Field(description=ALLOWED)
+    secret_access_key: SecretReference = Field(description=ALLOWED)
+    passphrase: SecretReference = Field(description=ALLOWED)
+    schedule: Line = Field("0 3 * * *", description=_CRON)
+    keep: int = Field(14, ge=1, le=1000, description="a number from 1 to 1000")
+    days: int = Field(60, ge=1, le=3650, description="a number from 1 to 3650")
+    rehearse: Line | None = Field(None, description=_CRON)
