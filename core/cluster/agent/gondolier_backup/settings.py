@@ -2,7 +2,13 @@
 
 from __future__ import annotations
 
+import inspect
+import json
 from dataclasses import dataclass, field
+from typing import Any, TypeVar
+
+JSON = dict[str, Any]
+_Record = TypeVar("_Record")
 
 NAME = "gondolier-backup"
 FOLDER = f"/var/lib/{NAME}"
@@ -11,6 +17,11 @@ SETTINGS, STATUS = "/etc/gondolier/backup.json", f"{FOLDER}/status.json"
 
 REQUEST = f"{FOLDER}/request"
 """A file with a time in whole seconds since the epoch: the machine writes its part of a backup of that time at once."""
+
+ANNOTATION = "gondolier.io/backup"
+"""A node has its status there, too."""
+
+RESTIC = "/usr/local/bin/restic"
 
 
 @dataclass(frozen=True)
@@ -28,7 +39,9 @@ class Settings:
     """`identity` is the environment's id. `schedule` and `rehearse` are cron's five fields, in UTC; "" is never.
 
     `role` says where the machine's data is: a `control-plane` has etcd, and may have claims like any other `node`.
-    `host_paths` are the declared ones that applications write to, by their names as volumes.
+    `host_paths` are the declared ones that applications write to, by their names as volumes. `claims` are the names
+    of the Docker volumes that applications declare.
+    `machines` are all of the component that run the service.
     """
 
     environment: str
@@ -42,3 +55,16 @@ class Settings:
     days: int
     rehearse: str = ""
     host_paths: dict[str, str] = field(default_factory=dict)
+    claims: tuple[str, ...] = ()
+    machines: tuple[str, ...] = ()
+
+
+def from_fields(record: type[_Record], fields: JSON) -> _Record:
+    """A dataclass from JSON, with tuples for lists, and without the fields that a later version has added."""
+    known = inspect.signature(record).parameters
+    return record(**{name: tuple(it) if isinstance(it, list) else it for name, it in fields.items() if name in known})
+
+
+def decode_settings(text: str) -> Settings:
+    fields = json.loads(text)
+    return from_fields(Settings, fields | {"repository": from_fields(Repository, fields["repository"])})
