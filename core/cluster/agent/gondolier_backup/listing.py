@@ -29,6 +29,7 @@ class Entry(NamedTuple):
 
     `ctime` is 0 if a later change might not show in it. `shared` identifies a file with several names. `extents` are
     the offsets and lengths of a file's data if it has holes, and `device` has a device's two numbers.
+    `copied` identifies the attempt that last copied a file.
     """
 
     path: str
@@ -44,6 +45,7 @@ class Entry(NamedTuple):
     attributes: Sequence[Sequence[str]] = ()
     extents: Sequence[Sequence[int]] | None = None
     device: Sequence[int] = (0, 0)
+    copied: int = 0
 
     @property
     def is_file(self) -> bool:

@@ -197,7 +197,7 @@ def _newest_copies(parts: Sequence[Part]) -> Iterable[tuple[Part, SavedVolume]]:
         for volume in part.volumes
         if (_is_claimed(part, volume, last_list) if volume.kind == "claim" else volume.key in present)
     ]
-    copies.sort(key=lambda copy: (_is_in_place(*copy, lists.get(copy[0].time)), copy[0].time, copy[1].stamp))
+    copies.sort(key=lambda copy: (_is_in_place(copy[0], copy[1], lists), copy[0].time, copy[1].stamp))
     return {volume.key: (part, volume) for part, volume in copies}.values()
 
 
@@ -207,7 +207,7 @@ def _is_claimed(part: Part, volume: SavedVolume, last_list: Part | None) -> bool
     return places is None or any(place.endswith(f":{volume.directory}") for place in places)
 
 
-def _is_in_place(part: Part, volume: SavedVolume, its_list: Part | None) -> bool:
+def _is_in_place(part: Part, volume: SavedVolume, lists: dict[int, Part]) -> bool:
     """False if the cluster had the claim on another machine, as after a move that was interrupted."""
-    places = _places(its_list)
+    places = _places(lists.get(part.time))
     return volume.kind != "claim" or places is None or f"{part.machine}:{volume.directory}" in places

@@ -86,16 +86,20 @@ class Restic:
             return process.output.read()
 
     def backup(self, arguments: Sequence[str], check: Callable[[], None], stall: float) -> JSON:
-        """The summary of a new snapshot. It is ended after `stall` seconds without progress, or if `check` raises."""
+        """The summary of a new snapshot, with a `complaint` if files could not be read.
+
+        restic is ended after `stall` seconds without progress, or if `check` raises.
+        """
         summary: JSON = {}
-        with self._started(["backup", "--no-scan", *arguments]) as process:
-            process.allow(stall)
-            progress: object = None
-            for message in (json.loads(line) for line in process.output if line.startswith(b"{")):
-                check()
-                if progress != (progress := (message.get("files_done"), message.get("bytes_done"))):
-                    process.allow(stall)
-                summary = message if message["message_type"] == "summary" else summary
+        try:
+            with self._started(["backup", "--no-scan", *arguments]) as process:
+                for message in process.messages(stall):
+                    check()
+                    summary = message if message["message_type"] == "summary" else summary
+        except ResticError as error:
+            if error.code != UNREADABLE_FILES or not summary:
+                raise
+            summary["complaint"] = str(error)
         return summary
 
     def _output(self, *arguments: str) -> Iterator[bytes]:
@@ -163,6 +167,15 @@ class _Process:
 
     def allow(self, seconds: float) -> None:
         self._deadlines["it made no progress"] = time.monotonic() + seconds
+
+    def messages(self, stall: float) -> Iterator[JSON]:
+        """What `backup` reports (restic's manual, "Scripting")."""
+        self.allow(stall)
+        progress: object = None
+        for message in (json.loads(line) for line in self.output if line.startswith(b"{")):
+            if progress != (progress := (message.get("files_done"), message.get("bytes_done"))):
+                self.allow(stall)
+            yield message
 
     def wait(self) -> int:
         code = self._process.wait()

@@ -1,0 +1,82 @@
+"""A Docker host's backup service on a folder of this computer, with the real restic."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import stat
+import subprocess
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from core.cluster.agent.gondolier_backup.machine import ThisMachine
+from core.cluster.agent.gondolier_backup.parts import backup_at, backup_times
+from core.cluster.agent.gondolier_backup.restic import Restic
+from core.cluster.agent.gondolier_backup.settings import FOLDER, Repository, Settings
+from core.cluster.agent.gondolier_backup.sources import Found, Source
+
+needs_restic = pytest.mark.skipif(
+    shutil.which("restic") is None or os.geteuid() != 0, reason="needs root, and restic: .ci/setup"
+)
+
+PASSWORD = "the-repositorys-password"
+SETTINGS = Settings("lab", "lab-id", "box", "box-1", "docker-host", Repository("", PASSWORD), "0 3 * * *", 14, 60)
+
+
+class Host(ThisMachine):
+    """Its volumes are the directories in `root/volumes`. Whatever this computer's disk has free, they have room."""
+
+    def __init__(self, root: Path, repository: Repository | None = None, **changes: Any) -> None:
+        repository = repository or Repository(str(root / "repository"), PASSWORD)
+        self.settings = replace(SETTINGS, repository=repository, **changes)
+        self.root, self.folder, self.reader = root, root / FOLDER.lstrip("/"), Restic(repository)
+        for folder in (self.folder, root / "run", root / "volumes"):
+            folder.mkdir(parents=True, exist_ok=True)
+        super().__init__(self.settings, "restic", root)
+        self.saver.reserve = 0
+
+    def volumes(self) -> Found:
+        return Found([Source("volume", path.name, str(path)) for path in sorted(self.root.glob("volumes/[!.]*"))])
+
+    def volume(self, name: str) -> Path:
+        (directory := self.root / "volumes" / name).mkdir(exist_ok=True)
+        return directory
+
+    def back_up(self, time: int) -> None:
+        assert self.save(time, lambda: False).failures == []
+
+    def restored(self, name: str, time: int = 0) -> Path:
+        """A volume as a restore unpacks it."""
+        parts = self.reader.parts()
+        chosen = backup_at(parts, time or backup_times(parts)[-1])
+        ((part, volume),) = [(part, volume) for part in chosen for volume in part.volumes if volume.name == name]
+        shutil.rmtree(target := self.root / "restored", ignore_errors=True)
+        target.mkdir()
+        with self.reader.open_archive(part, volume) as archive:
+            options = "--numeric-owner --acls --xattrs --xattrs-include=* --same-owner --same-permissions"
+            command = ["tar", "--extract", "--warning=no-timestamp", *options.split(), "-C", str(target)]
+            assert subprocess.run(command, input=archive.read(), capture_output=True, check=True).stderr == b""
+        return target
+
+    def remains(self) -> int:
+        """The bytes that its own folder takes beside restic's cache."""
+        files = (path for path in self.folder.rglob("*") if path.is_file() and "cache" not in path.parts)
+        return sum(path.stat().st_blocks * 512 for path in files)
+
+
+def state_of(directory: Path) -> dict[Path, object]:
+    """All that a restore has to bring back."""
+    paths = sorted(path for path in (directory, *directory.rglob("*")) if path.is_symlink() or not path.is_socket())
+    first_names = {path.lstat().st_ino: path.relative_to(directory) for path in reversed(paths)}
+    return {path.relative_to(directory): (*_state(path), first_names[path.lstat().st_ino]) for path in paths}
+
+
+def _state(path: Path) -> tuple[object, ...]:
+    status = path.lstat()
+    content = path.read_bytes() if stat.S_ISREG(status.st_mode) else path.is_symlink() and path.readlink()
+    names = sorted(os.listxattr(path, follow_symlinks=False))
+    attributes = [(name, os.getxattr(path, name, follow_symlinks=False)) for name in names]
+    return status.st_mode, status.st_uid, status.st_gid, status.st_mtime_ns, status.st_rdev, content, attributes
