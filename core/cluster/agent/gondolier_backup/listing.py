@@ -107,11 +107,17 @@ def _file(entry: Entry, content: IO[bytes]) -> Iterator[bytes]:
         table = _padded("".join(f"{number}\n" for number in numbers).encode())
     size = len(table) + sum(length for _, length in extents)
     yield _header(entry, tarfile.REGTYPE, size, records) + table
+    position = 0
     for offset, length in extents:
-        content.seek(offset)
-        for done in range(0, length, CHUNK):
-            yield content.read(min(CHUNK, length - done))
+        for _ in _chunks(content, offset - position):
+            pass
+        yield from _chunks(content, length)
+        position = offset + length
     yield bytes(-size % _BLOCK)
+
+
+def _chunks(content: IO[bytes], size: int) -> Iterator[bytes]:
+    return (content.read(min(CHUNK, size - done)) for done in range(0, size, CHUNK))
 
 
 def _header(entry: Entry, kind: bytes, size: int, records: dict[str, str]) -> bytes:
