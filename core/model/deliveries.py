@@ -24,7 +24,10 @@ class Delivery:
 
 
 def deliveries(document: Declaration) -> Iterator[Delivery]:
-    """The deliveries of a plan: the passwords for `sudo` and for the sources of charts."""
+    """The deliveries of a plan: the passwords for `sudo` and for the sources of charts, and a store's credentials."""
+    if backups := document.backups:
+        for name in ("access_key_id", "secret_access_key"):
+            yield Delivery(_name(getattr(backups, name)), backups.store_url, ("backups", name))
     for path, login in document.provider.logins.items():
         if login.sudo_secret:
             # An address may change: only the machine with this key can answer there.

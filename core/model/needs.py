@@ -59,6 +59,7 @@ FIELDS: Mapping[tuple[type[BaseModel], str], tuple[Kind, Callable[[Any], object]
     (Oidc, "ca"): ("file", None),
     (Acme, "ca"): ("file", None),
     (Backups, "ca"): ("file", None),
+    (Backups, "endpoint"): ("host", lambda backups: _host(backups.store_url)),
     (SshLogin, "address"): ("host", None),
     (SshLogin, "key_file"): ("file", None),
     (SshLogin, "ssh_config"): ("ssh_config", None),

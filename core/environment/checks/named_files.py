@@ -11,7 +11,7 @@ from core.cluster.spec.trusted_authorities import read_authorities
 from core.model.base import BaseComponent, own_fields
 from core.model.environment import Environment
 from core.model.schema.api_server import Oidc
-from core.model.schema.duties import Acme, Alerts
+from core.model.schema.duties import Acme, Alerts, Backups
 from core.model.schema.env_values import SecretValue
 from core.model.schema.machine_settings import FileSecret
 from core.model.schema.registry import Registry
@@ -53,6 +53,8 @@ def _readers(part: object, skipped: tuple[type, ...]) -> Iterator[Callable[[], o
             yield lambda: read_authorities(file)
         if isinstance(part, Oidc | Acme) and (authority := part.ca):
             yield lambda: read_authorities(authority, "the issuer")
+        if isinstance(part, Backups) and part.ca:
+            yield partial(read_authorities, part.ca, "the store")
         for name in own_fields(part):
             yield from _readers(getattr(part, name), skipped)
     elif isinstance(part, dict | list | tuple):

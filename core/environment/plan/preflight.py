@@ -88,7 +88,7 @@ def _refuse_unusable_paths(context: EnvironmentContext) -> None:
         refuse_host_paths(environment)
         refuse_unreadable(environment)
     else:
-        clusters = environment.model_copy(update={"components": tuple(environment.clusters())})
+        clusters = environment.model_copy(update={"components": tuple(environment.clusters()), "backups": None})
         refuse_unreadable(clusters, skipped=(MachineFile,))
 
 

@@ -30,6 +30,7 @@ def contradictions(declaration: Declaration) -> list[Contradiction]:
     return [
         *declaration.provider.contradictions(declaration.components),
         *_check_bundle(declaration),
+        *_check_backups(declaration),
         *machine_name_contradictions(declaration),
         *_check_component_names(declaration),
         *_check_components(declaration),
@@ -48,6 +49,13 @@ def _check_bundle(declaration: Declaration) -> Iterator[Contradiction]:
     if declaration.bundle and (provider.SIMULATED or provider.HAS_CLUSTER):
         allowed = f"no bundle: the provider {provider.kind} has no real machines"
         yield Contradiction(("bundle",), f'"{declaration.bundle}"', allowed, (("provider", "kind"),))
+
+
+def _check_backups(declaration: Declaration) -> Iterator[Contradiction]:
+    provider = declaration.provider
+    if declaration.backups and provider.HAS_CLUSTER:
+        allowed = f"no `backups`: machines write them, and the provider {provider.kind} has none"
+        yield Contradiction(("backups",), f'"{declaration.backups.bucket}"', allowed, (("provider", "kind"),))
 
 
 def _check_component_names(declaration: Declaration) -> Iterator[Contradiction]:

@@ -15,6 +15,7 @@ from core.model.schema.secret import SecretReference
 from tests.unit.model.field_types import leaves
 
 SENT = {"InventoryMachine.sudo_password", "HelmRelease.login.password"}
+SENT |= {"Backups.access_key_id", "Backups.secret_access_key"}
 KEPT = {
     *("InventoryMachine.passphrase", "Bastion.passphrase", "Application.env", "Application.parameters"),
     *("Registry.mirror_login.password", "Registry.credentials.password"),
@@ -25,6 +26,7 @@ KEPT = {
         "ExternalAccount.key",
         "Alerts.webhook",
         "Alerts.heartbeat",
+        "Backups.passphrase",
     ),
 }
 """Add a field here only if no probe gives its secret to anybody; otherwise to `core.model.deliveries`."""

@@ -33,6 +33,7 @@ HARMLESS = {
     "Api": "names admission",
     "Oidc": "issuer client_id username_claim username_prefix groups_claim groups_prefix",
     "Acme": "email directory",
+    "Backups": "bucket region schedule rehearse",
     "Repair": "exempt",
     "ExternalAccount": "key_id",
     "Daemons": "api_server controller_manager scheduler kubelet kube_proxy feature_gates",
