@@ -57,6 +57,12 @@ async def test_an_artifact_matches_its_checksum_and_has_its_programs(
         assert all(program.size for program in await artifacts.programs(binary, arch))
 
 
+@pytest.mark.parametrize("name", [name for name, source in TABLE.sources.items() if source.version])
+async def test_a_program_that_is_in_no_row_matches_its_checksum(artifacts: Artifacts, name: str, arch: str) -> None:
+    (program,) = await artifacts.programs(Binary(f"/{name}", *TABLE.independent(name)), arch)
+    assert program.size
+
+
 @pytest.mark.parametrize("image", IMAGES)
 def test_an_image_is_published(image: str, arch: str, tmp_path: Path) -> None:
     subprocess.run(

@@ -6,6 +6,7 @@ Run as ``python -m tests.mirror.build [component ...]``; without names everythin
 from __future__ import annotations
 
 import argparse
+import bz2
 import gzip
 import os
 import re
@@ -105,7 +106,9 @@ def publish(artifact: Artifact, version: str, programs: Path) -> None:
     target = store.mirror() / fill(artifact.path, version)
     members = [programs / name for name in artifact.programs]
     with store.new_file(target) as temporary:
-        if artifact.folder is None:
+        if target.suffix == ".bz2":
+            temporary.write_bytes(bz2.compress(members[0].read_bytes()))
+        elif artifact.folder is None:
             os.link(members[0], temporary)
         else:
             write_archive(temporary, fill(artifact.folder, version), members)

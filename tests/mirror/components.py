@@ -179,6 +179,14 @@ def _lego() -> Component:
     )
 
 
+def _restic() -> Component:
+    module = f"{GITHUB}/restic/restic"
+    artifact = Artifact(
+        f"{module}/releases/download/v{{v}}/restic_{{v}}_linux_amd64.bz2", ("restic",), sums="SHA256SUMS"
+    )
+    return Component("restic", {"restic": f"{module}/cmd/restic"}, (artifact,), tags="disable_grpc_modules")
+
+
 def _pebble() -> Component:
     programs = {name: f"{GITHUB}/letsencrypt/pebble/v2/cmd/{name}" for name in ("pebble", "pebble-challtestsrv")}
     return Component("pebble", programs, inlining=False)
@@ -207,6 +215,7 @@ COMPONENTS: dict[str, Component] = {
         Component("coredns", {"coredns": f"{GITHUB}/coredns/coredns"}, inlining=False),
         _calico(),
         _lego(),
+        _restic(),
         _pebble(),
         # One module, so that Kubernetes' libraries are compiled once for both.
         Component(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import bz2
 import shutil
 from pathlib import Path, PurePosixPath
 
@@ -12,7 +13,7 @@ from core.support.errors import Trouble
 from core.support.scratch import scratch_directory
 from core.support.tar import tarfile
 
-_ARCHIVES = (".tar.gz", ".tgz", ".tar.xz", ".tar")
+_ARCHIVES = (".tar.gz", ".tgz", ".tar.xz", ".tar", ".bz2")
 
 
 def unpack(cache: Path, release: Release, artifact: Path, sha256: str) -> dict[str, Member]:
@@ -27,12 +28,25 @@ def unpack(cache: Path, release: Release, artifact: Path, sha256: str) -> dict[s
         return {release.file: Member(release.path, artifact.stat().st_size, sha256)}
     target = cache / f"{release.path}{MEMBERS}"
     with scratch_directory(target.parent) as temporary:
-        _extract(artifact, temporary, release)
+        (_decompress if release.file.endswith(".bz2") else _extract)(artifact, temporary, release)
         members = _list_members(temporary, release)
         temporary.chmod(0o755)
         shutil.rmtree(target, ignore_errors=True)
         temporary.rename(target)
     return members
+
+
+def _decompress(artifact: Path, folder: Path, release: Release) -> None:
+    """A single program. It is unpacked here, since machines may lack bzip2."""
+    program = folder / release.file.removesuffix(".bz2")
+    try:
+        with bz2.open(artifact) as packed, program.open("wb") as unpacked:
+            shutil.copyfileobj(packed, unpacked)
+    except (EOFError, OSError) as error:
+        if getattr(error, "errno", None):
+            raise
+        raise Trouble(f"{release} cannot be unpacked: {error}", where=str(artifact)) from error
+    program.chmod(0o755)
 
 
 def _extract(artifact: Path, folder: Path, release: Release) -> None:

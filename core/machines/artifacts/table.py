@@ -33,6 +33,7 @@ class ArtifactSource:
     strip: int = 0
     in_image: str = ""
     bare: str = ""
+    version: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,6 +122,10 @@ class VersionTable:
         """All artifacts that machines with these component versions may need, with their versions."""
         candidates = ((name, versions.get(_versioned_as(name), "")) for name in self.sources)
         return [(name, version) for name, version in candidates if version]
+
+    def independent(self, name: str) -> tuple[str, str]:
+        """An artifact that is in no row, with its version."""
+        return name, self.sources[name].version
 
     def release(self, name: str, version: str, arch: str) -> Release:
         """The published file of an artifact for a machine's architecture, under either of its names.

@@ -113,6 +113,7 @@ removals:
 # strip: leading folders that the members of an archive lose, as tar's --strip-components does.
 # in_image: instead of sums, the program's path in the image whose manifest is at the url.
 # bare: the url of the program by itself, without a checksum. A user's pin is about this file, and older bundles have it.
+# version: that of a program which does not depend on Kubernetes, and so is in no row.
 artifacts:
   kube-apiserver:
     url: https://dl.k8s.io/release/v{version}/bin/linux/{arch}/kube-apiserver
@@ -161,6 +162,15 @@ artifacts:
   lego:
     url: https://github.com/go-acme/lego/releases/download/v{version}/lego_v{version}_linux_{arch}.tar.gz
     sums: lego_{version}_checksums.txt
+  # Source: its helpers/build-release-binaries and helpers/prepare-release. The second is for the operator's computer.
+  restic:
+    url: https://github.com/restic/restic/releases/download/v{version}/restic_{version}_linux_{arch}.bz2
+    sums: SHA256SUMS
+    version: &restic 0.18.1
+  restic-macos:
+    url: https://github.com/restic/restic/releases/download/v{version}/restic_{version}_darwin_{arch}.bz2
+    sums: SHA256SUMS
+    version: *restic
   # flanneld's files have no checksums; the one in its image is linked statically (flannel: Makefile, images/Dockerfile,
   # .github/workflows/release.yml).
   flannel:

@@ -6,6 +6,7 @@ that several processes can publish it at the same time.
 
 from __future__ import annotations
 
+import bz2
 import gzip
 import hashlib
 import io
@@ -82,6 +83,8 @@ def fake_release(release: Release) -> bytes:
     """The published file of a release: a program, an archive of programs, or the layer of an image."""
     if release.source.bare:
         return _archive({release.source.in_image or release.bare.file: _program(release.name, release)})
+    if release.file.endswith(".bz2"):
+        return bz2.compress(_program(release.name, release))
     members = _ARCHIVED.get(release.name)
     if members is None:
         return _program(release.name, release)

@@ -40,7 +40,8 @@ async def test_every_artifact_of_the_minors_is_baked_and_listed(artifacts: FakeA
 
 
 def test_no_artifact_of_the_table_is_forgotten(artifacts: FakeArtifacts) -> None:
-    assert {name for name, _ in releases(artifacts, "1.37")} == artifacts.table.sources.keys() - {"cri-dockerd", "lego"}
+    optional = {"cri-dockerd", "lego", "restic", "restic-macos"}
+    assert {name for name, _ in releases(artifacts, "1.37")} == artifacts.table.sources.keys() - optional
 
 
 async def test_the_build_script_names_everything_the_element_needs(artifacts: FakeArtifacts, tmp_path: Path) -> None:

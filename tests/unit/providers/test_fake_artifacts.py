@@ -19,7 +19,7 @@ def version_of(artifact: str, minor: str) -> str:
     """The version of an artifact for a Kubernetes minor, listed under its own name or its project's."""
     versions = TABLE.versions(minor)
     project = "kubernetes" if artifact in SHARED else "calico" if artifact == "calicoctl" else artifact
-    return versions[project]
+    return TABLE.sources[artifact].version or versions[project]
 
 
 @pytest.mark.parametrize("minor", TABLE.minors)
