@@ -15,7 +15,8 @@ class ProposalRequest:
 
     It has either SSH `destinations` or a `cloud`. `fingerprints` are those of host keys that the user trusts. `domain`
     is "" for none. An `acme_email` accepts the certificate authority's terms. `settings` are further fields as text,
-    by their dotted path in the cluster or Docker host, or below `provider`.
+    by their dotted path in the cluster or Docker host, or below `provider` or `backups`. `backups` is
+    a bucket's URL, or "" for none; a `passphrase_file` for them is created if it is missing.
     """
 
     environment: str
@@ -34,6 +35,8 @@ class ProposalRequest:
     network: str | None = None
     access: tuple[str, ...] = ()
     settings: Mapping[str, str] = field(default_factory=dict)
+    backups: str | None = None
+    passphrase_file: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,7 +88,7 @@ class ProposalsApi(Protocol):
         ...
 
     async def propose(self, request: ProposalRequest, show: Show, ask: Ask | None = None) -> str:
-        """The text of a valid document; nothing is stored, and no machine or cloud is changed.
+        """The text of a valid document; nothing is stored but a new passphrase, and no machine or cloud is changed.
 
         Raises:
             Refusal: something cannot be used, or an answer is needed without `ask`.

@@ -30,6 +30,7 @@ _COMMENTS = {
     "pools": "workers beside them",
     "gateways": "with 0, the control planes publish the ports",
     "acme": "accepts the terms of the certificate authority",
+    "backups": "the machines save etcd and all volumes there",
     "applications": "an example; replace it with yours",
     **dict.fromkeys(("pod_cidr", "service_cidr", "container_cidr"), _OTHER_RANGE),
 }
@@ -60,14 +61,14 @@ class Site:
 def document_text(request: ProposalRequest, site: Site) -> str:
     """The document for a request whose questions are answered."""
     settings = {tuple(path.split(".")): _value(text) for path, text in request.settings.items()}
-    provider, components = site.provider, list(_hosts(site)) if request.docker else [_cluster(request, site)]
+    data = {"environment": request.environment, "protected": True, "provider": site.provider}
+    components = list(_hosts(site)) if request.docker else [_cluster(request, site)]
     for path, value in settings.items():
-        if path[0] == "provider" and path[1:]:
-            provider = _with(provider, path[1:], value)
+        if path[0] in ("provider", "backups") and path[1:]:
+            data = _with(data, path, value)
         else:
             components = [_with(component, path, value) for component in components]
-    components = components if site.busy else _with_example(components, request)
-    data = {"environment": request.environment, "protected": True, "provider": provider, "components": components}
+    data["components"] = components if site.busy else _with_example(components, request)
     comments = {name: text for name, text in _COMMENTS.items() if not (text == _OTHER_RANGE and (name,) in settings)}
     text = "".join(_commented(data, comments | ({"machines": "one for each Docker host"} if request.docker else {})))
     return text if "alerts" in components[0] else _with_alerts_hint(text)
@@ -126,7 +127,7 @@ def _commented(data: Data, comments: dict[str, str]) -> Iterator[str]:
 def _lines(data: Data) -> Iterator[tuple[str, str]]:
     """The YAML lines of the data, each as (field name, line)."""
     for name, value in data.items():
-        if name == "provider" and isinstance(value, dict):
+        if name in ("provider", "backups") and isinstance(value, dict):
             yield name, f"{name}:"
             yield from ((inner, f"  {line}") for inner, line in _lines(value))
         elif name in _BLOCKS and value and isinstance(value, list) and all(isinstance(item, dict) for item in value):

@@ -63,11 +63,13 @@ class Logins:
 
     def _keys(self, contact: Contact) -> Iterator[Fields]:
         if self._request.key_file:
-            yield {"key_file": _portable(self._request.key_file)}
+            yield {"key_file": portable_path(self._request.key_file)}
             return
         if contact.entry.applies:
             yield {}
-        yield from ({"key_file": _portable(file)} for file in contact.entry.key_files if expand_path(file).is_file())
+        yield from (
+            {"key_file": portable_path(file)} for file in contact.entry.key_files if expand_path(file).is_file()
+        )
         if surroundings().agent_socket() and not contact.entry.applies:
             yield {"agent": True}
 
@@ -92,7 +94,7 @@ class Logins:
             return await self._connect(fields)
         except SudoPasswordNeeded:
             if file := self._request.sudo_password_file:
-                return await self._connect(fields | {"sudo_password": {"file": _portable(file)}})
+                return await self._connect(fields | {"sudo_password": {"file": portable_path(file)}})
             return await self._with_password(fields, await self._sudo_password(fields["address"]))
 
     async def _with_password(self, fields: Fields, password: str) -> Login:
@@ -133,7 +135,7 @@ def _fields(contact: Contact, key: Fields) -> Fields:
     return {name: value for name, value in fields.items() if value} | {"host_key": host_key}
 
 
-def _portable(file: str) -> str:
+def portable_path(file: str) -> str:
     """A path as documents have it: absolute, or below `~`."""
     path, home = Path(os.path.normpath(expand_path(file))), expand_path("~")
     return f"~/{path.relative_to(home)}" if path.is_relative_to(home) else str(path)

@@ -11,6 +11,7 @@ from pydantic import ValidationError
 from core.api.home.documents import DocumentsApi
 from core.api.home.proposals import Inquiry, ProposalRequest
 from core.backend.proposals.addresses import is_private
+from core.backend.proposals.backups import backup_settings, check_bucket, prepare_backups
 from core.backend.proposals.document import Site, document_text
 from core.backend.proposals.interview import Interview
 from core.backend.proposals.layout import Layout
@@ -37,8 +38,10 @@ async def propose(interview: Interview, documents: DocumentsApi) -> str:
         is_declared = not {"acme", "acme.email"}.isdisjoint(request.settings)
         email = email if email or is_declared else await _ask_consent(interview)
         _report_domain(interview, site, domain, accepted=is_declared or bool(email))
-    text = document_text(replace(request, domain=domain, acme_email=email), site)
-    parse(text, "proposal")
+    settings = {**await backup_settings(interview), **request.settings}
+    text = document_text(replace(request, domain=domain, acme_email=email, settings=settings), site)
+    if backups := parse(text, "proposal").backups:
+        prepare_backups(interview, backups)
     return text
 
 
@@ -64,6 +67,8 @@ def _check_request(request: ProposalRequest) -> None:
         raise Refusal(f"`{request.domain}` is not a domain name", fix=problem)
     if request.acme_email and (problem := _check_email(request.acme_email)):
         raise Refusal(f"`{request.acme_email}` is not an email address", fix=problem)
+    if request.backups and (problem := check_bucket(request.backups)):
+        raise Refusal("the place for backups is not a bucket's URL", fix=problem)
     if counts := _COUNTS & request.settings.keys():
         raise Refusal(f"{min(counts)} follows from the number of machines", fix="change it in the document")
 

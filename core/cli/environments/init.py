@@ -41,6 +41,8 @@ def _settings(_context: click.Context, _option: click.Parameter, texts: tuple[st
 @click.option("--docker", is_flag=True, help="Make Docker hosts instead of a cluster.")
 @click.option("--domain", metavar="NAME", help="Serve the example page under this name, with HTTPS.")
 @click.option("--acme", "acme_email", metavar="EMAIL", help="Accept Let's Encrypt's terms, for trusted certificates.")
+@click.option("--backups", metavar="s3://BUCKET/FOLDER", help="Have the machines write backups there, every night.")
+@click.option("--passphrase-file", metavar="FILE", help="The backups' passphrase; a missing file gets a new one.")
 @click.option("-i", "--key-file", type=_EXISTING_FILE, help="The private key, if ssh would not find it.")
 @click.option("--sudo-password-file", type=_EXISTING_FILE, help="The file with the password for sudo.")
 @click.option("--host-key", "fingerprints", metavar="SHA256:...", multiple=True, help="Trust this fingerprint.")
@@ -57,7 +59,7 @@ def _settings(_context: click.Context, _option: click.Parameter, texts: tuple[st
     metavar="FIELD=VALUE",
     multiple=True,
     callback=_settings,
-    help="A field of the cluster or Docker host, such as registry.mirror=URL, or provider.FIELD.",
+    help="A field of the cluster or Docker host, such as registry.mirror=URL, or provider.FIELD or backups.FIELD.",
 )
 @click.option("--no-input", is_flag=True, help="Ask nothing, as without a terminal.")
 @json_option
@@ -124,6 +126,8 @@ async def _write(
 def _check_usage(request: ProposalRequest) -> None:
     if bool(request.destinations) == bool(request.cloud):
         raise click.UsageError("name either machines, such as root@203.0.113.7, or a cloud with --cloud")
+    if request.passphrase_file and not (request.backups or "backups.bucket" in request.settings):
+        raise click.UsageError("--passphrase-file needs --backups")
     for option in init.params:
         if option.name in (_FOR_MACHINES if request.cloud else _FOR_CLOUDS) and getattr(request, option.name):
             raise click.UsageError(f"{option.opts[-1]} {'does not go with' if request.cloud else 'needs'} --cloud")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import os
 import shutil
 from collections.abc import Iterator
 from pathlib import Path
@@ -33,7 +34,8 @@ def site(world: World, keys: Keys, tmp_path: Path, monkeypatch: pytest.MonkeyPat
     (tmp_path / ".ssh").mkdir()
     shutil.copy(keys.login, tmp_path / ".ssh/id_ed25519")
     monkeypatch.setenv("HOME", str(tmp_path))
-    monkeypatch.delenv("SSH_AUTH_SOCK", raising=False)
+    for name in ("SSH_AUTH_SOCK", *(name for name in os.environ if name.startswith("AWS_"))):
+        monkeypatch.delenv(name, raising=False)
     monkeypatch.chdir(tmp_path)
     use_fake_artifacts(monkeypatch, tmp_path)
     yield (lab := InventoryLab(world, keys, tmp_path))
@@ -66,7 +68,9 @@ async def test_without_a_terminal_flags_answer(machine: Machine) -> None:
     assert (FILE.read_text(), seen([machine])) == (answer["document"], before)
 
 
-@pytest.mark.parametrize("line", ["", "{} --cloud none", "{} --servers 3", "{} --set network", "{} -i absent"])
+@pytest.mark.parametrize(
+    "line", ["", "{} --cloud none", "{} --servers 3", "{} --set network", "{} -i absent", "{} --passphrase-file a"]
+)
 async def test_wrong_usage_writes_nothing(machine: Machine, line: str) -> None:
     await init(line.format(at(machine)), 2)
     assert not FILE.exists()
@@ -80,11 +84,45 @@ async def test_on_a_terminal_it_asks(machine: Machine, tmp_path: Path) -> None:
         "write a name like": "shop.example.org\n",
         "Accept the terms? [y/N]": "y\n",
         "Email address: ": "ada@example.org\n",
+        "Bucket for backups: ": "vault\n",
+        "write s3://BUCKET/FOLDER": "s3://vault/site\n",
+        "Address of the store: ": "https://s3.example.org\n",
+        "Passphrase file [~/site.passphrase]: ": "\n",
     }
     shown = await asyncio.to_thread(on_terminal, Home(tmp_path / "ada"), "init", answers=answers)
     print(shown, FILE.read_text())
     assert shown.endswith("wrote site.yaml; `gondolier up site.yaml` deploys it\n")
     assert "host: shop.example.org" in FILE.read_text()
+    backups = yaml.safe_load(FILE.read_text())["backups"]
+    assert (backups["endpoint"], backups["passphrase"]) == ("https://s3.example.org", {"file": "~/site.passphrase"})
+
+
+async def test_backups_get_the_settings_of_the_aws_command_line_and_a_passphrase(
+    machine: Machine, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("AWS_ENDPOINT_URL", "https://s3.example.org")
+    line = f"{at(machine)} -f - --backups s3://vault/site --set 'backups.schedule=*/5 * * * *'"
+    assert "use --passphrase-file" in (await init(line, 4)).stderr
+    await init(f"{line} --passphrase-file words --set backups.keep=0", 3)
+    assert not Path("words").exists()
+
+    ended = await init(f"{line} --passphrase-file words")
+    assert yaml.safe_load(ended.stdout)["backups"] == {
+        "bucket": "s3://vault/site",
+        "endpoint": "https://s3.example.org",
+        "access_key_id": {"env": "AWS_ACCESS_KEY_ID"},
+        "secret_access_key": {"env": "AWS_SECRET_ACCESS_KEY"},
+        "passphrase": {"file": "~/words"},
+        "schedule": "*/5 * * * *",
+    }
+    assert "keep a copy of the passphrase" in ended.stderr
+    assert "AWS_ACCESS_KEY_ID, which should contain a secret, is not set" in ended.stderr
+    passphrase = Path("words").read_text()
+    assert (len(passphrase), Path("words").stat().st_mode & 0o777) == (44, 0o600)
+    assert passphrase.strip() not in ended.output
+
+    await init(f"{line} --passphrase-file words")
+    assert Path("words").read_text() == passphrase
 
 
 @pytest.mark.parametrize(
