@@ -210,6 +210,7 @@ class Phase(Enum):
     OPEN_PORTS = _Row("open-ports", _COMPONENT, _S.APPLICATIONS, "open ports in the cloud")
     HOST_CERTIFICATES = _Row("host-certificates", _COMPONENT, _S.APPLICATIONS, "certificates of host names")
     ALERT_TARGETS = _Row("alert-targets", _MACHINE, _S.APPLICATIONS, "checks for alerts")
+    BACKUP_AGENT = _Row("backup-agent", _MACHINE, _S.APPLICATIONS, "scheduled backups")
     FINISH_HOOK = _Row("finished", _APP, _S.APPLICATIONS, "final installation hook")
     RECREATE_POD = _Row("recreate-pod", _APP, _S.APPLICATIONS, "recreate the pod")
     RESTART_CONTAINERS = _Row("restart-containers", _APP, _S.APPLICATIONS, "restart containers")

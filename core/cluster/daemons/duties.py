@@ -17,15 +17,16 @@ from core.store.secrets import read_secret_url
 _ROOT = Path(__file__).parents[3]
 _MODULES = (
     *(f"core/cluster/agent/{name}.py" for name in ("duties", "gondolier_acme/*", "gondolier_alarms/*")),
+    *(f"core/cluster/agent/gondolier_backup/{name}.py" for name in ("__init__", "settings", "status")),
     *(f"core/support/{name}.py" for name in ("chat_formats", "disk_space", "periods", "quantities", "visitor")),
 )
 """They keep their paths, so that they import each other as they do here."""
 
 
 @cache
-def program_state(folder: str) -> DesiredState:
-    """The program's modules in a folder of the machine."""
-    modules = sorted(module for pattern in _MODULES for module in _ROOT.glob(pattern))
+def program_state(folder: str, patterns: tuple[str, ...] = _MODULES) -> DesiredState:
+    """A program's modules in a folder of the machine."""
+    modules = sorted(module for pattern in patterns for module in _ROOT.glob(pattern))
     files = tuple(File(f"{folder}/{module.relative_to(_ROOT)}", module.read_bytes()) for module in modules)
     parents = {str(parent) for file in files for parent in PurePosixPath(file.path).parents}
     return DesiredState(

@@ -17,6 +17,7 @@ _CONNECT_TIMEOUT = 20.0
 """Seconds to wait for a connection to the machine."""
 
 _SCRIPT = TEMPLATES.joinpath("retire.sh").read_text(encoding="utf-8")
+_REMOVE_BACKUPS = TEMPLATES.joinpath("remove-backups.sh").read_text(encoding="utf-8")
 
 
 async def clean_up_machine(connections: Connections, environment: str, name: str, report: Report) -> None:
@@ -33,10 +34,17 @@ async def clean_up_machine(connections: Connections, environment: str, name: str
     except Trouble as trouble:
         report(f"cannot connect to {name}, so its daemons and containers keep running: {trouble}", "warning")
         return
+    # First: it may have frozen a container, and must not save a machine that is being emptied.
+    await remove_backup_service(connection)
     await remove_containers(connection, environment, report)
     await _undo_settings(connection, report)
     await connection.run("sh -s", stdin=_SCRIPT, timeout=240)
     report(f"{name}: stopped the environment's daemons and deleted their state")
+
+
+async def remove_backup_service(connection: Connection) -> None:
+    """Remove the service for scheduled backups, if the machine has it; the bucket stays as it is."""
+    await connection.run("sh -s", stdin=_REMOVE_BACKUPS, timeout=600)
 
 
 async def _undo_settings(connection: Connection, report: Report) -> None:

@@ -1,4 +1,4 @@
-"""Holds back the machines' alerts by touching a file there repeatedly, so that they resume if this program dies."""
+"""Holds back the machines' alerts and backups by touching files repeatedly, so they resume if this program dies."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager, suppress
 
 from core.cluster.agent.gondolier_alarms.settings import RUN_MARK, SERVER_MARK
+from core.cluster.agent.gondolier_backup import settings as backup
 from core.environment.context import EnvironmentContext, MachineOwner
 from core.model.schema.duties import Alerts
 from core.store.secrets import read_secret_url
@@ -21,17 +22,17 @@ _log = logging.getLogger(__name__)
 
 @asynccontextmanager
 async def marking_run(context: EnvironmentContext) -> AsyncIterator[None]:
-    """While this lasts, the machines raise no alarm: what a run costs is in its own report."""
-    marked: set[str] = set()
+    """While this lasts, the machines raise no alarm, since a run reports its costs, and begin no scheduled backup."""
+    marked: set[tuple[str, str]] = set()
 
-    async def keep_marked(machine: str) -> None:
+    async def keep_marked(machine: str, mark: str) -> None:
         await asyncio.sleep(_DELAY)
         while True:
-            marked.add(machine)
-            await _run(context, machine, f"touch {RUN_MARK}")
+            marked.add((machine, mark))
+            await _run(context, machine, f"touch {mark}")
             await asyncio.sleep(_PAUSE)
 
-    tasks = [asyncio.create_task(keep_marked(machine)) for machine in _senders(context, lambda _: True)]
+    tasks = [asyncio.create_task(keep_marked(*place)) for place in _run_marks(context)]
     try:
         yield
     finally:
@@ -41,11 +42,18 @@ async def marking_run(context: EnvironmentContext) -> AsyncIterator[None]:
         await _unmark(context, marked)
 
 
-async def _unmark(context: EnvironmentContext, machines: set[str]) -> None:
-    remaining = machines.intersection(_senders(context, lambda _: True))
+async def _unmark(context: EnvironmentContext, marked: set[tuple[str, str]]) -> None:
+    remaining = marked.intersection(_run_marks(context))
     with suppress(TimeoutError):
         async with asyncio.timeout(_TIMEOUT):
-            await asyncio.gather(*(_run(context, machine, f"rm -f {RUN_MARK}") for machine in remaining))
+            await asyncio.gather(*(_run(context, machine, f"rm -f {mark}") for machine, mark in remaining))
+
+
+def _run_marks(context: EnvironmentContext) -> list[tuple[str, str]]:
+    """The recorded machines that heed a mark, each with its path."""
+    records = context.store.machines.list(context.name) if context.declared.backups else ()
+    savers = [(record.name, backup.RUN_MARK) for record in records if record.role != "gateway" and record.address]
+    return [*((machine, RUN_MARK) for machine in _senders(context, lambda _: True)), *savers]
 
 
 async def mark_served(context: EnvironmentContext, webhook: str) -> None:

@@ -13,6 +13,8 @@ from core.cluster.daemons import acme, cri_dockerd
 from core.cluster.networks import network_images
 from core.cluster.spec.images import system_image
 from core.cluster.spec.versions import recorded_versions
+from core.environment.backups.scheduled import service
+from core.environment.backups.scheduled.savers import savers
 from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts import engine
 from core.machines.artifacts.table import ARCHITECTURES
@@ -64,6 +66,9 @@ def required_downloads(context: EnvironmentContext, extra_images: tuple[str, ...
         downloads.packages.update(engine.PACKAGES, engine.AGENT_PACKAGES, host.packages)
         for image in (application.image for application in host.applications):
             downloads.add_image("docker", image, host.registry, host.name)
+    if savers(context):
+        downloads.artifacts.add(context.artifacts.table.independent("restic"))
+        downloads.packages.update(service.PACKAGES)
     return downloads
 
 

@@ -293,9 +293,20 @@ DEPLOYMENT_RULES = (
          "The authority must reach the host names."),
     Rule(P.HOST_CERTIFICATES, AFTER, Only(P.ACME_AGENT, on.reachable), "Any one agent can order them all."),
 
+    # Scheduled backups
+    Rule(P.BACKUP_AGENT, REQUIRES, (P.SSH, P.CONTROL_PLANE, P.NODE_READY, P.DOCKER_ENGINE, P.MOVE_VOLUMES),
+         "The service reads the machine's member of etcd, and asks its runtime who uses a volume."),
+    Rule(P.BACKUP_AGENT, REQUIRES, (P.RESUME_VOLUMES, P.RECORD_RESTORE, P.LOST_VOLUMES), across=_ALL_NODES,
+         why="A backup of machines that do not have their data yet would be the newest one."),
+    Rule(P.BACKUP_AGENT, AFTER, (P.ACME_AGENT, P.ALERTS_AGENT, P.UNPARK_VOLUMES, P.RELEASE_READY, P.APPLICATION_READY),
+         "Applications come first, so that the first backup has their data and does not freeze their start."),
+
     # Alerts
     Rule(P.ALERTS_AGENT, REQUIRES, P.DOCKER_ENGINE, "The agent needs Python, and asks the engine."),
     Rule(P.ALERT_TARGETS, REQUIRES, (P.ACME_AGENT, P.ALERTS_AGENT), "The agent's step makes the targets' folder."),
+    Rule(P.ALERT_TARGETS, AFTER, Only(P.BACKUP_AGENT, on.usable), across=_ALL_NODES,
+         why="A node that should write backups is reported until it has the service."),
+    Rule(P.ALERT_TARGETS, AFTER, P.BACKUP_AGENT, "So is a Docker host."),
     Rule(P.ALERT_TARGETS, AFTER, (P.CLUSTER_HEALTHY, P.MANIFESTS, P.RELEASE_READY, P.OPEN_PORTS, P.ENDPOINTS,
          P.SERVED_BY_GATEWAYS), "The checks need the published ports, and begin when all should answer."),
 

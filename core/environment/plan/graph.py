@@ -13,6 +13,7 @@ from core.engine.plan import PlannedStep, plan
 from core.engine.step import Graph, Step
 from core.environment.alerts.targets import target_steps
 from core.environment.applications.workload_contexts import workload_contexts
+from core.environment.backups.scheduled.service import service_steps
 from core.environment.backups.volumes.restore_request import VolumeRestore
 from core.environment.backups.volumes.restore_steps import volume_restore_steps
 from core.environment.cloud_network import cloud_network_steps, former_roles_steps
@@ -82,6 +83,7 @@ async def declared_steps(context: EnvironmentContext) -> list[Step]:
         *addons.steps,
         *volumes.steps,
         *fence_steps(context),
+        *service_steps(context),
         *target_steps(context),
         *former_roles_steps(context, components),
     ]

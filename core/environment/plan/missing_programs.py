@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from core.cluster.context import ClusterContext
 from core.cluster.downloads import needed_artifacts
 from core.cluster.spec.versions import recorded_versions
+from core.environment.backups.scheduled.savers import savers
 from core.environment.context import EnvironmentContext
 from core.providers.base import KnowsArchitectures, MachineSpec
 from core.support.errors import Trouble
@@ -28,7 +29,7 @@ async def refuse_missing_programs(context: EnvironmentContext, new: Sequence[Mac
         needed = needed_artifacts(cluster.blueprint, context.artifacts.table)
         for arch in sorted(await _architectures(context, cluster, specs)):
             wanted += [(name, version, arch) for name, version in needed]
-    await context.artifacts.require(wanted)
+    await context.artifacts.require([*wanted, *await _restic_for(context, new)])
 
 
 async def fetch_installed_programs(context: EnvironmentContext) -> None:
@@ -36,13 +37,26 @@ async def fetch_installed_programs(context: EnvironmentContext) -> None:
 
     If a download fails, the step that needs it tries again, and reports why.
     """
-    artifacts = context.artifacts
+    artifacts, wanted = context.artifacts, set(await _restic_for(context, ()))
     for cluster in filter(_keeps_its_versions, context.clusters.values()):
         needed = needed_artifacts(cluster.blueprint, artifacts.table)
-        downloads = (artifacts.fetch(*artifact, arch) for arch in _present(context, cluster) for artifact in needed)
-        for outcome in await asyncio.gather(*downloads, return_exceptions=True):
-            if isinstance(outcome, BaseException) and not isinstance(outcome, Trouble):
-                raise outcome
+        wanted |= {(name, version, arch) for arch in _present(context, cluster) for name, version in needed}
+    for outcome in await asyncio.gather(*(artifacts.fetch(*each) for each in wanted), return_exceptions=True):
+        if isinstance(outcome, BaseException) and not isinstance(outcome, Trouble):
+            raise outcome
+
+
+async def _restic_for(context: EnvironmentContext, new: Sequence[MachineSpec]) -> list[tuple[str, str, str]]:
+    """restic for the machines that write backups: those that have answered, and those among the `new`."""
+    names = {node.name for _, node in savers(context)}
+    architectures = {facts.arch for name, facts in context.facts.items() if name in names}
+    if specs := [spec for spec in new if spec.name in names]:
+        architectures |= await _known_architectures(context, specs) or architectures or {_USUAL}
+    return [(*context.artifacts.table.independent("restic"), arch) for arch in sorted(architectures)]
+
+
+async def _known_architectures(context: EnvironmentContext, new: Sequence[MachineSpec]) -> set[str]:
+    return await context.cloud.architectures(new) if isinstance(context.cloud, KnowsArchitectures) else set()
 
 
 def _keeps_its_versions(cluster: ClusterContext) -> bool:
@@ -60,8 +74,7 @@ async def _architectures(context: EnvironmentContext, cluster: ClusterContext, n
     changing = present if _gets_other_versions(cluster) else set()
     if not new:
         return changing
-    known = await context.cloud.architectures(new) if isinstance(context.cloud, KnowsArchitectures) else set()
-    return changing | (known or present or {_USUAL})
+    return changing | (await _known_architectures(context, new) or present or {_USUAL})
 
 
 def _gets_other_versions(cluster: ClusterContext) -> bool:

@@ -1,4 +1,4 @@
-"""The script that removes a cluster's daemons and their state from a machine that is kept."""
+"""The scripts that remove daemons and their state from a machine that is kept."""
 
 from __future__ import annotations
 
@@ -66,6 +66,16 @@ async def retire(call: Call, text: str) -> int:
         return 1
     if not call.environ.get("1"):
         machine.files.remove(_MARK)
+    return 0
+
+
+@script(r"#!/bin/sh\n# Takes the service for scheduled backups off a machine")
+async def remove_backups(call: Call, text: str) -> int:
+    """Simulated machines have one disk, so no copy lies beside its volume."""
+    await _remove_daemons(call.machine, ["gondolier-backup"])
+    for path in ("/etc/gondolier/backup.json", "/usr/local/lib/gondolier-backup", "/var/lib/gondolier-backup"):
+        call.machine.files.remove(path)
+    call.machine.units.daemon_reload()
     return 0
 
 

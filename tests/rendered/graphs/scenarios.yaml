@@ -11,6 +11,7 @@
 #   stored      values of each cluster in the home
 #   volumes     the volumes in the backup that is restored
 #   bundle      whether programs and images come from a bundle
+#   backups     whether the machines write scheduled backups
 #
 # An application named `hooked` has installation hooks.
 
@@ -144,6 +145,18 @@ alerts:
   about: A cluster of one machine and a Docker host get `alerts`.
   before: [{<<: *one, acme: null}, *shop, *box]
   components: [{<<: *one, acme: null, alerts: &alerts {webhook: {env: HOOK}}}, *shop, {<<: *box, alerts: *alerts}]
+
+scheduled-backups:
+  about: >-
+    The backup of a cluster and a Docker host, which write scheduled backups and send alerts, is restored onto new
+    machines.
+  before: [{<<: *four, workers: {count: 1}, alerts: *alerts}, *db, *chart, {<<: *box, alerts: *alerts}]
+  backups: true
+  run: restore
+  gone: [kube-1, kube-2, gateway-1, box]
+  volumes:
+    - {kind: claim, component: alpha, name: default/data, machine: kube-2}
+    - {kind: volume, component: box, name: data, machine: box}
 
 first-custom-network:
   about: A cluster of two machines, whose pod network is a manifest, is deployed for the first time.

@@ -38,6 +38,9 @@ _PROVIDERS: dict[str, Part] = {
     "kubeconfig": {"kind": "kubeconfig", "context": "dev"},
 }
 
+_SECRETS = {name: {"env": name} for name in ("access_key_id", "secret_access_key", "passphrase")}
+_BACKUPS = {"bucket": "s3://vault/lab", **_SECRETS}
+
 _FACTS = HostFacts(
     "x86_64", "6.1", "", "Debian", "debian", "13", "", "boot", 1, 0, 2, 0, 0, 0, False, (), {}, authority=b"ca"
 )
@@ -61,9 +64,11 @@ class Scenario:
     stored: Part = field(default_factory=dict)
     volumes: list[Part] = field(default_factory=list)
     bundle: bool = False
+    backups: bool = False
 
     def document(self, components: list[Part]) -> str:
-        return json.dumps({"environment": "lab", "provider": _PROVIDERS[self.provider], "components": components})
+        fields = {"provider": _PROVIDERS[self.provider], **({"backups": _BACKUPS} if self.backups else {})}
+        return json.dumps({"environment": "lab", **fields, "components": components})
 
 
 def read_scenarios() -> dict[str, Scenario]:

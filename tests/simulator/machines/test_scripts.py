@@ -15,6 +15,7 @@ from core.cluster.etcd import quorum_recovery
 from core.cluster.networks import custom
 from core.cluster.nodes import prefetch
 from core.cluster.plan import steps
+from core.environment.access.cleanup import _REMOVE_BACKUPS
 from core.environment.access.cleanup import _SCRIPT as RETIRE
 from core.environment.docker_hosts import engine as docker_host
 from core.environment.visits import asking, firewall, pod_network
@@ -49,6 +50,8 @@ COMMANDS = {
     "unload a module": ("PATH=/usr/sbin:/sbin rmmod dm_crypt", ""),
     "vitals": (vitals._SCRIPT, "unit ssh.service\ndisk /\nage /etc/os-release\n"),
     "retire": ("sh -s", RETIRE),
+    "remove backups": ("sh -s", _REMOVE_BACKUPS),
+    "withdraw": ("systemctl is-active gondolier-backup.service; rm -f /var/lib/gondolier-backup/request", ""),
     "rescue": ("sh -s /tmp/rescued", quorum_recovery._SCRIPT),
     "install": (f"setsid --wait sh -c {shlex.quote(script('packages.sh'))} packages 180", "socat"),
     "stream": (f"{_STREAM}\nstream {shlex.quote('journalctl -u etcd -n 5 -o cat')}", ""),
@@ -115,7 +118,8 @@ def test_the_list_of_commands_is_complete() -> None:
         "cluster/plan/restore.py": 8,
         "cluster/plan/steps.py": 2,
         "cluster/updates/draining.py": 2,
-        "environment/access/cleanup.py": 2,
+        "environment/access/cleanup.py": 3,
+        "environment/backups/scheduled/requesting.py": 2,
         "environment/alerts/marks.py": 1,
         "environment/backups/volumes/freezing.py": 3,
         "environment/backups/volumes/restore_steps.py": 1,

@@ -10,10 +10,9 @@ from typing import Any, Protocol
 
 from core.support.cron import parse_schedule
 
-from ..gondolier_alarms.settings import MARK_SECONDS, RUN_MARK
 from .parts import Part, backup_at, expired
 from .restic import LOCKED
-from .settings import REQUEST, STATUS, Settings
+from .settings import REQUEST, RUN_MARK, RUN_MARK_SECONDS, STATUS, Settings
 from .status import Rehearsal, Status, clock, decode_status, encode_status
 
 _MINUTE, _HOUR, _DAY = 60, 3600, 86400
@@ -209,7 +208,7 @@ class Service:
         return self._schedule.next(after) if self._schedule else 0
 
     def _is_disturbed(self) -> bool:
-        return abs(self._machine.age(RUN_MARK)) < MARK_SECONDS[RUN_MARK]
+        return abs(self._machine.age(RUN_MARK)) < RUN_MARK_SECONDS
 
     def _update(self, **changes: Any) -> None:
         self.status = replace(self.status, **changes)

@@ -21,7 +21,12 @@ REQUEST = f"{FOLDER}/request"
 ANNOTATION = "gondolier.io/backup"
 """A node has its status there, too."""
 
-RESTIC = "/usr/local/bin/restic"
+RUN_MARK, RUN_MARK_SECONDS = f"{FOLDER}/run", 300
+"""A file that a run touches again and again, and for how long that counts: it has to outlast a reboot."""
+
+PROGRAMS = f"/usr/local/lib/{NAME}"
+RESTIC = f"{PROGRAMS}/restic"
+"""Not on the PATH, where the machine's owner may have a restic for other backups."""
 
 
 @dataclass(frozen=True)

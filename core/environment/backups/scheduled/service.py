@@ -1,0 +1,110 @@
+"""The steps that install the service which writes a machine's backups, or remove it with the field."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from dataclasses import asdict, replace
+
+from core.cluster.agent.gondolier_backup.settings import FOLDER, NAME, PROGRAMS, RESTIC, SETTINGS, Settings
+from core.cluster.daemons.duties import program_state
+from core.cluster.spec.blueprint import secret_file, unit_file
+from core.engine.step import Change, Report, Step
+from core.environment.access.cleanup import remove_backup_service
+from core.environment.backups.scheduled.repositories import backups_of, generate_password, password_file, repository_of
+from core.environment.backups.scheduled.savers import Site, nodes_with_data, savers, sites_of
+from core.environment.context import EnvironmentContext, MachineOwner
+from core.environment.host_context import HostContext
+from core.machines.state import Binary, DesiredState, Directory, Unit, combine, stopped_units
+from core.model.phases import Phase
+from core.model.schema.duties import Backups
+from core.providers.http_proxy import proxy_settings
+from core.providers.machine_context import Node
+from core.support.errors import Unknown
+
+PACKAGES = ("python3", "ca-certificates")
+UNIT = f"{NAME}.service"
+
+_MODULES = (
+    *(
+        f"core/cluster/agent/{name}.py"
+        for name in ("gondolier_backup/*", "gondolier_acme/api", "gondolier_acme/settings")
+    ),
+    "core/support/cron.py",
+)
+_WITHOUT = replace(stopped_units(UNIT), absent=(PROGRAMS, SETTINGS, FOLDER))
+
+
+def service_steps(context: EnvironmentContext) -> list[Step]:
+    """A step for each machine with data; none for a component that never had scheduled backups."""
+    if context.declared.backups:
+        return [_installation(context, site, node) for site, node in savers(context)]
+    former = (site for site in sites_of(context) if password_file(context.keys, site.component).exists())
+    return [_removal(site, node) for site in former for node in nodes_with_data(site)]
+
+
+def service_state(context: EnvironmentContext, site: Site, node: Node) -> DesiredState:
+    """The desired state of the service on a machine. Raises `Unknown` until its repository has a password."""
+    if not password_file(context.keys, site.component).exists():
+        raise Unknown(f"the password of the backups of {site.component}")
+    owner, program = _owner(site), program_state(PROGRAMS, _MODULES)
+    settings = secret_file(SETTINGS, f"{json.dumps(asdict(_settings(context, site, node)), indent=2)}\n".encode())
+    unit = unit_file(UNIT, programs=PROGRAMS, proxy=proxy_settings(owner.http_proxy, owner.no_proxy))
+    service = DesiredState(
+        packages=PACKAGES,
+        directories=(Directory(FOLDER),),
+        binaries=(Binary(RESTIC, *context.artifacts.table.independent("restic")),),
+        files=(settings, unit),
+        units=(Unit(UNIT, reads=tuple(file.path for file in (*program.files, settings, unit))),),
+    )
+    return combine([program, service])
+
+
+def _owner(site: Site) -> MachineOwner:
+    return site.host if isinstance(site, HostContext) else site.blueprint.cluster
+
+
+def _settings(context: EnvironmentContext, site: Site, node: Node) -> Settings:
+    backups = backups_of(context.declared)
+    return Settings(
+        environment=context.name,
+        identity=context.store.environments.require(context.name).id,
+        component=site.component,
+        machine=node.name,
+        role=node.role if node.role in ("control-plane", "docker-host") else "node",
+        repository=repository_of(context.declared, site.component, context.keys),
+        schedule=backups.schedule,
+        keep=backups.keep,
+        days=backups.days,
+        rehearse=backups.rehearse or "",
+        claims=_docker_volumes(site),
+        machines=tuple(other.name for other in nodes_with_data(site)),
+    )
+
+
+def _docker_volumes(site: Site) -> tuple[str, ...]:
+    applications = site.host.applications if isinstance(site, HostContext) else ()
+    return tuple(sorted({claim for application in applications for claim in application.claims}))
+
+
+def _installation(context: EnvironmentContext, site: Site, node: Node) -> Step:
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        generate_password(context.keys, site.component)
+        await step.apply(changes, report)
+
+    title = f"backups from {node.name} {_describe(backups_of(context.declared))}"
+    step = site.state_step(Phase.BACKUP_AGENT, title, node, lambda: service_state(context, site, node), deadline=600)
+    return replace(step, apply=apply)
+
+
+def _describe(backups: Backups) -> str:
+    return f"to {backups.bucket}, at `{backups.schedule}` UTC"
+
+
+def _removal(site: Site, node: Node) -> Step:
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        await remove_backup_service(await site.connect(node))
+        report(f"{node.name} writes no more backups; the bucket keeps those that it has")
+
+    step = site.state_step(Phase.BACKUP_AGENT, f"end the scheduled backups of {node.name}", node, lambda: _WITHOUT)
+    return replace(step, apply=apply)

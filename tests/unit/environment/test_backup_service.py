@@ -1,0 +1,38 @@
+"""What deployments put on machines for scheduled backups and alerts is complete, and can be taken off again."""
+
+from __future__ import annotations
+
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from core.cluster.daemons import duties
+from core.environment.access.cleanup import _REMOVE_BACKUPS
+from core.environment.backups.scheduled import service
+
+
+@pytest.mark.parametrize(
+    ("patterns", "main"), [(service._MODULES, "gondolier_backup.main"), (duties._MODULES, "duties")]
+)
+def test_a_program_needs_only_the_modules_that_it_gets(patterns: tuple[str, ...], main: str, tmp_path: Path) -> None:
+    for file in duties.program_state(str(tmp_path), patterns).files:
+        Path(file.path).parent.mkdir(parents=True, exist_ok=True)
+        Path(file.path).write_bytes(file.content)
+    subprocess.run([sys.executable, "-ESB", "-c", f"import core.cluster.agent.{main}"], cwd=tmp_path, check=True)
+
+
+def test_the_removal_takes_the_credentials_and_the_shadows_but_no_volume(tmp_path: Path) -> None:
+    shadows = tmp_path / "var/lib/gondolier-backup/shadows"
+    kept = ("disk/data/rows", "etc/gondolier/owner.json")
+    for name in (*kept, "disk/.data.shadow/data/rows", "etc/gondolier/backup.json", f"{shadows}/local/data/rows"):
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).touch()
+    (shadows / "beside").symlink_to(tmp_path / "disk/.data.shadow")
+    (shadows / "stray").symlink_to(tmp_path / "disk/data")
+    script = re.sub(r"(?<=[ =])/(?=etc/|usr/|var/)", f"{tmp_path}/", _REMOVE_BACKUPS)
+    for _ in range(2):
+        subprocess.run(["sh", "-s"], input=script, text=True, check=True)
+        assert {str(path.relative_to(tmp_path)) for path in tmp_path.rglob("*") if path.is_file()} == {*kept}
