@@ -22,6 +22,7 @@ REACHABLE = "Reachable"
 """The condition type for an application whose pods are ready but cannot be reached. It is present only while false."""
 MACHINES_ANSWER, DAEMONS_RUNNING, DISKS_HAVE_ROOM = "MachinesAnswer", "DaemonsRunning", "DisksHaveRoom"
 NO_PRESSURE, JOBS_SUCCEED, HOST_CERTIFICATES_VALID = "NoPressure", "JobsSucceed", "HostCertificatesValid"
+BACKUPS_ON_SCHEDULE = "BackupsOnSchedule"
 NONE_ANSWERS = "NoneAnswers"
 """The reason of `MachinesAnswer` if none does; then this computer may be the one that is cut off."""
 SELF_EXPLAINING = (DAEMONS_RUNNING, DISKS_HAVE_ROOM, NO_PRESSURE, JOBS_SUCCEED)

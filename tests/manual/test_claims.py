@@ -9,7 +9,7 @@ import click
 import pytest
 from click.testing import CliRunner
 
-from core.api.health import SELF_EXPLAINING
+from core.api.health import BACKUPS_ON_SCHEDULE, SELF_EXPLAINING
 from core.api.status import PODS_CONNECTED
 from core.cli.main import main
 from core.cluster.health import host_certificates
@@ -35,7 +35,7 @@ def options_with_choices(command: click.Command) -> Iterator[tuple[str, click.Ch
 
 def test_the_help_and_the_manual_name_the_conditions_that_a_successful_deployment_may_leave_false() -> None:
     conditions = {host_certificates.TYPE, addon_conditions.TYPE, freshness.TYPE, "VersionsMatch"}
-    conditions |= {*SELF_EXPLAINING, PODS_CONNECTED}
+    conditions |= {*SELF_EXPLAINING, PODS_CONNECTED, BACKUPS_ON_SCHEDULE}
     help_text = CliRunner().invoke(main, ["deploy", "--help"]).output
     for text in (help_text, dict(table_rows(PAGES["docs/reference/cli.md"], "Exit code"))["0"]):
         assert set(re.findall(r"\b(?:[A-Z][a-z]+){2,}\b", text)) == conditions

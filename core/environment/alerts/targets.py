@@ -11,6 +11,7 @@ from core.cluster.context import ClusterContext
 from core.cluster.daemons.kubelet import kubelet_configuration
 from core.cluster.spec.blueprint import Quirks
 from core.engine.step import Change, Step
+from core.environment.backups.scheduled.savers import savers
 from core.environment.context import EnvironmentContext
 from core.environment.visits.route import Route
 from core.environment.visits.routes import entrances, find_routes
@@ -55,8 +56,10 @@ def _step(context: EnvironmentContext, site: MachineContext, node: Node) -> Step
 def _targets(context: EnvironmentContext, site: MachineContext, routes: Sequence[Route]) -> Targets:
     name, environment = site.component, context.environment
     ports = {f"{route.name} at {route.place}": _visits(context, route) for route in routes}
+    saving = [node.name for owner, node in savers(context) if owner.component == name]
     if not isinstance(site, ClusterContext):
-        return Targets([each.name for each in context.hosts[name].host.applications], ports, list(HOST_PATHS))
+        applications = [each.name for each in context.hosts[name].host.applications]
+        return Targets(applications, ports, list(HOST_PATHS), savers=saving)
     releases = (part for part in environment.components if isinstance(part, HelmRelease) and part.cluster == name)
     references = (release_ref(release, context.tenant) for release in releases)
     return Targets(
@@ -65,6 +68,7 @@ def _targets(context: EnvironmentContext, site: MachineContext, routes: Sequence
         paths=list(NODE_PATHS),
         releases=[f"{reference.namespace}/{reference.name}" for reference in references],
         kubelets={node.name: _eviction(site, node) for node in site.blueprint.layout.nodes},
+        savers=saving,
     )
 
 

@@ -11,6 +11,8 @@ from functools import partial
 
 from core.cluster.context import ClusterContext
 from core.cluster.health.daemons import node_daemons
+from core.environment.backups.scheduled.savers import savers
+from core.environment.backups.scheduled.service import UNIT
 from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts.engine import host_daemons
 from core.environment.host_context import HostContext
@@ -19,7 +21,7 @@ from core.kube.client.embedded_kubeconfig import API_PORT
 from core.machines.observed import HostFacts
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.silence import RollCall, Silent
-from core.machines.vitals import Vitals, examine
+from core.machines.vitals import Daemon, Vitals, examine
 from core.providers.machine_context import MachineContext, Node, host_facts
 from core.support.disk_space import HOST_PATHS, NODE_PATHS
 from core.support.errors import Trouble, Unreachable
@@ -38,7 +40,7 @@ async def _ask(context: EnvironmentContext, roll_call: RollCall, owner: MachineC
     knock = asyncio.create_task(_knock(context, node)) if is_api else None
     try:
         connection = await owner.connect(node)
-        facts, owner.vitals[node.name] = await roll_call.answer(connection, _read(owner, node, connection))
+        facts, owner.vitals[node.name] = await roll_call.answer(connection, _read(context, owner, node, connection))
     except (Trouble, TimeoutError) as error:
         late = Unreachable(f"no answer within {PROBE_TIMEOUT:.0f} s", where=node.name)
         owner.unanswered[node.name] = error if isinstance(error, Trouble) else late
@@ -51,19 +53,22 @@ async def _ask(context: EnvironmentContext, roll_call: RollCall, owner: MachineC
     return facts
 
 
-async def _read(owner: MachineContext, node: Node, connection: Connection) -> tuple[HostFacts, Vitals]:
-    vitals = asyncio.create_task(_examine(owner, node, connection))
+async def _read(
+    context: EnvironmentContext, owner: MachineContext, node: Node, connection: Connection
+) -> tuple[HostFacts, Vitals]:
+    vitals = asyncio.create_task(_examine(context, owner, node, connection))
     try:
         return await host_facts(PROBE_TIMEOUT, owner, node), await vitals
     finally:
         vitals.cancel()
 
 
-async def _examine(owner: MachineContext, node: Node, connection: Connection) -> Vitals:
+async def _examine(context: EnvironmentContext, owner: MachineContext, node: Node, connection: Connection) -> Vitals:
+    saving = [Daemon(UNIT, is_optional=True) for _, saver in savers(context) if saver.name == node.name]
     if isinstance(owner, HostContext):
-        return await examine(connection, host_daemons(owner.host), HOST_PATHS)
+        return await examine(connection, [*host_daemons(owner.host), *saving], HOST_PATHS)
     if isinstance(owner, ClusterContext) and node in owner.blueprint.layout.nodes:
-        return await examine(connection, node_daemons(owner.blueprint, node), NODE_PATHS)
+        return await examine(connection, [*node_daemons(owner.blueprint, node), *saving], NODE_PATHS)
     return Vitals()
 
 

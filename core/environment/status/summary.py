@@ -9,6 +9,7 @@ from dataclasses import replace
 from core.api.health import NOT_CHECKED, with_health
 from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus
 from core.environment.backups.freshness import backup_conditions
+from core.environment.backups.scheduled.machine_status import read_statuses, schedule_conditions
 from core.environment.context import EnvironmentContext
 from core.environment.kinds import KINDS
 from core.environment.kinds.probing import PROBE_TIMEOUT
@@ -75,7 +76,8 @@ async def _observed(context: EnvironmentContext, record: EnvironmentRecord) -> E
     from core.environment.visits.evidence import gather_evidence, with_evidence
 
     probes = asyncio.gather(*(_probe(context, component) for component in context.environment.components))
-    parts, evidence = await asyncio.gather(probes, gather_evidence(context))
+    parts, evidence, statuses = await asyncio.gather(probes, gather_evidence(context), read_statuses(context))
+    declared = replace(declared, conditions=(*conditions, *schedule_conditions(context, statuses, time.time())))
     return replace(declared, components=with_evidence(parts, evidence, context.name), taken=time.time())
 
 

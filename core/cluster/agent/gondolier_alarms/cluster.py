@@ -1,4 +1,4 @@
-"""The checks of a cluster: its API, nodes, workloads, published ports, disks and certificates."""
+"""The checks of a cluster: its API, nodes, workloads, published ports, disks, certificates and backups."""
 
 from __future__ import annotations
 
@@ -13,7 +13,10 @@ from core.support.disk_space import Disk
 from ..gondolier_acme import settings as acme
 from ..gondolier_acme.api import Api, Election
 from ..gondolier_acme.schedule import problem_of, statuses_in
+from ..gondolier_backup.settings import ANNOTATION
+from ..gondolier_backup.status import decode_status
 from .alerts import Machine
+from .backups import backup_faults
 from .disks import disk_faults
 from .ledger import Ledger, decode, newest
 from .ports import port_faults
@@ -75,7 +78,8 @@ class Cluster:
             try:
                 nodes = self._list("/api/v1/nodes")
                 self._measure(nodes)
-                return [*self._workload_faults(targets), *_node_faults(nodes), *self._certificate_faults()]
+                of_nodes = (*_node_faults(nodes), *self._backup_faults(nodes, targets))
+                return [*self._workload_faults(targets), *of_nodes, *self._certificate_faults()]
             except _FAILURES as error:
                 failure = str(error)
         return [Fault("api", "degraded", f"no API server works for {self._settings.node}: {failure}", hides="object ")]
@@ -95,6 +99,11 @@ class Cluster:
         existing = {item["metadata"].get("labels", {}).get("id") for item in workloads}
         for name in (name for name in targets.applications if name not in existing):
             yield Fault(f"object {name}", "down", f"{name} does not exist")
+
+    def _backup_faults(self, nodes: list[JSON], targets: Targets) -> Iterator[Fault]:
+        for metadata in (node["metadata"] for node in nodes if node["metadata"]["name"] in targets.savers):
+            status = decode_status(metadata.get("annotations", {}).get(ANNOTATION, ""))
+            yield from backup_faults(metadata["name"], status, self._machine.now())
 
     def _certificate_faults(self) -> Iterator[Fault]:
         data = (self._api.find(acme.CONFIG_MAP) or {}).get("data", {}) if self._account else {}

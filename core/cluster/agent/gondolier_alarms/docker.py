@@ -1,4 +1,4 @@
-"""The checks of a Docker host: its engine, containers, published ports and disks."""
+"""The checks of a Docker host: its engine, containers, published ports, disks and backups."""
 
 from __future__ import annotations
 
@@ -8,7 +8,10 @@ import socket
 from collections.abc import Iterator
 from contextlib import closing
 
+from ..gondolier_backup.settings import STATUS
+from ..gondolier_backup.status import decode_status
 from .alerts import Machine
+from .backups import backup_faults
 from .disks import disk_faults
 from .ledger import Ledger
 from .ports import port_faults
@@ -33,7 +36,11 @@ class DockerHost:
 
     def faults(self, targets: Targets) -> list[Fault]:
         disks = disk_faults(self._settings.node, self._machine.disks(targets.paths), targets)
-        return [*self._container_faults(targets), *port_faults(self._machine, targets), *disks]
+        backups = self._backup_faults() if targets.savers else ()
+        return [*self._container_faults(targets), *port_faults(self._machine, targets), *disks, *backups]
+
+    def _backup_faults(self) -> Iterator[Fault]:
+        return backup_faults(self._settings.node, decode_status(self._machine.read(STATUS)), self._machine.now())
 
     def _container_faults(self, targets: Targets) -> Iterator[Fault]:
         try:

@@ -45,6 +45,7 @@ class Targets:
 
     `applications` are the names of pods or containers, and `releases` are "NAMESPACE/NAME". `ports` has, for the title
     of each published port, its visit by gateway. The disks are those of `paths`; `kubelets` has each node's thresholds.
+    `savers` are the machines that write scheduled backups.
     """
 
     applications: list[str] = field(default_factory=list)
@@ -52,3 +53,4 @@ class Targets:
     paths: list[str] = field(default_factory=list)
     releases: list[str] = field(default_factory=list)
     kubelets: dict[str, JSON] = field(default_factory=dict)
+    savers: list[str] = field(default_factory=list)

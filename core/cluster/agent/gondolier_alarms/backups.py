@@ -1,0 +1,20 @@
+"""The checks of scheduled backups and of their rehearsals, from what each machine says of its own."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ..gondolier_backup.status import Status, backup_problem, clock
+from .window import Fault
+
+
+def backup_faults(machine: str, status: Status | None, now: float) -> Iterator[Fault]:
+    """A service that has stopped leaves its last status, which becomes late."""
+    if status is None:
+        yield Fault(f"object backup {machine}", "degraded", f"{machine} writes no backups")
+        return
+    if problem := backup_problem(status, now):
+        yield Fault(f"object backup {machine}", "degraded", f"{machine}: {problem}")
+    for failed in (rehearsal for rehearsal in status.rehearsals if rehearsal.problem):
+        cause = f"{failed.application} did not start from the backup of {clock(failed.backup)}: {failed.problem}"
+        yield Fault(f"object rehearsal {machine} {failed.application}", "degraded", cause)
