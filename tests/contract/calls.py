@@ -209,6 +209,7 @@ CALLS: Mapping[str, Mapping[str, Call]] = {
     "transfer": {
         "export": raises(Refusal, "lab", NO_FILE, passphrase),
         "backup": raises(Refusal, "lab", NO_FILE, passphrase, ignore),
+        "request_backup": raises(Refusal, "lab", ignore),
         "import_": raises(Refusal, Path(__file__), passphrase, ignore),
         "backups": succeeds([Path(__file__)]),
     },

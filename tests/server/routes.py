@@ -76,6 +76,7 @@ ROUTES: dict[str, tuple[str, object]] = {
     f"DELETE {E}/drafts/{{author}}": ("own", None),
     f"PUT {E}/read-only": ("own", {"on": True}),
     f"POST {E}/rotation": ("own", {"keys": "authorities"}),
+    f"POST {E}/backups": ("own", {}),
     f"POST {E}/exports": ("own", {"kind": "export", "passphrase": "x"}),
     f"POST {E}/backups/{{backup}}/copies": ("own", {"passphrase": "x"}),
     **dict.fromkeys((f"GET {E}/backups", f"POST {E}/backups/{{backup}}/verification"), ("own", None)),

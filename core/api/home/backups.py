@@ -123,6 +123,10 @@ class TransferApi(Protocol):
         """Write "ENVIRONMENT[/COMPONENT]" with its keys and new snapshots."""
         ...
 
+    async def request_backup(self, target: str, report: Report) -> str:
+        """Have the machines of "ENVIRONMENT[/COMPONENT]" write a backup to the document's bucket; returns its name."""
+        ...
+
     async def import_(self, file: Location, passphrase: Passphrase, report: Report) -> str:
         """Import the environment of a file, and mark its machines as owned by this home."""
         ...

@@ -16,6 +16,7 @@ RESTORE, RECOVER, ROTATE = "restore", "recover", "rotate"
 EXPORT, BACKUP, IMPORT, HAND_OVER = "export", "backup", "import", "hand-over"
 MOVE_TO_SERVER, MOVE_HOME, DEPLOY_PLAN = "move-to-server", "move-home", "deploy-plan"
 REPAIR, VERIFY_BACKUP, FETCH_BACKUP = "repair", "verify-backup", "fetch-backup"
+REQUEST_BACKUP = "request-backup"
 
 TERMS = ("accepted", "any_loss", "plan", "passphrase", "author", "retention", "by_alert")
 """The fields of an order that have no effect on its plan."""

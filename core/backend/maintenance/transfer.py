@@ -16,17 +16,18 @@ from core.environment.backups.exporting import describe_file, export_to
 from core.environment.backups.freshness import record_verified
 from core.environment.backups.importing import UnlockedExport, verify_checksum
 from core.environment.backups.listing import ListedBackup, list_backups
+from core.environment.backups.scheduled.requesting import request_backup
 from core.environment.backups.snapshots import take_snapshots
 from core.environment.backups.verification import verify_backup
 from core.environment.backups.volume_index import saved_volumes
 from core.environment.backups.volumes.saving import find_volumes
 from core.environment.backups.writing import SAVING_VOLUMES, write_backup
 from core.environment.costs.witness import Interlude
-from core.environment.machine_ownership import claim_machines
+from core.environment.machine_ownership import claim_machines, refuse_foreign_machines
 from core.operations.journaling import OpenEntry
 from core.store.buckets.path import Location, require_new_file
 from core.store.documents import parse_stored
-from core.support.errors import NotFound, Trouble
+from core.support.errors import NotFound, Refusal, Trouble
 from core.support.spelling import name_advice
 
 
@@ -50,12 +51,7 @@ class Transfer:
         self, target: str, file: Location, passphrase: Passphrase, report: Report, *, with_volumes: bool = False
     ) -> str:
         """Write "ENVIRONMENT[/COMPONENT]" with its keys and new snapshots to a new file; returns a sentence."""
-        environment, _, component = target.rstrip("/").partition("/")
-        declared = self._records.deployed(environment)
-        names = [cluster.name for cluster in declared.clusters()] + [host.name for host in declared.hosts()]
-        if component and component not in names:
-            fix = name_advice(component, names, "its clusters and Docker hosts")
-            raise NotFound(f"there is no cluster or Docker host {component} in environment {environment}", fix=fix)
+        environment, component = self._parts_of(target)
         require_new_file(file)
         secret = await passphrase()
         with self._entry("backup", target, target, str(file.absolute()), *["--volumes"] * with_volumes) as entry:
@@ -73,6 +69,32 @@ class Transfer:
             if interlude.verdict.trouble:
                 raise Trouble(f"{entry.text}, but {interlude.verdict.trouble}")
         return entry.text
+
+    async def request_backup(self, target: str, report: Report) -> str:
+        """Have the machines of "ENVIRONMENT[/COMPONENT]" write a backup to the document's bucket; returns its name."""
+        environment, component = self._parts_of(target)
+        if not self._records.deployed(environment).backups:
+            raise Refusal("its deployed document has no `backups`", where=environment, fix="name a file for the backup")
+        with self._entry("backup", target, target) as entry:
+            async with (
+                hold_lock(self._store, environment),
+                self._records.context(self._records.deployed(environment)) as context,
+            ):
+                await context.observe()
+                refuse_foreign_machines(context)
+                name = await request_backup(context, component, report)
+            entry.text = f"the machines have written {name}"
+        return name
+
+    def _parts_of(self, target: str) -> tuple[str, str]:
+        """The environment and the component, if any. Raises `NotFound` for another than a cluster or Docker host."""
+        environment, _, component = target.rstrip("/").partition("/")
+        declared = self._records.deployed(environment)
+        names = [cluster.name for cluster in declared.clusters()] + [host.name for host in declared.hosts()]
+        if component and component not in names:
+            fix = name_advice(component, names, "its clusters and Docker hosts")
+            raise NotFound(f"there is no cluster or Docker host {component} in environment {environment}", fix=fix)
+        return environment, component
 
     async def import_(self, file: Location, passphrase: Passphrase, report: Report) -> str:
         """Import the environment of a file, and mark its machines as this home's; returns a sentence."""

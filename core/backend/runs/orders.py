@@ -15,7 +15,7 @@ from core.api.home.printer import Printer
 from core.api.home.prompts import known_passphrase
 from core.backend.runs.process import POLL_SECONDS, BackgroundProcess, background_process
 from core.engine.consent import Consent
-from core.engine.step import Level
+from core.engine.step import Level, Report
 from core.store.buckets.path import location
 from core.store.store import Store
 from core.support.errors import Refusal
@@ -55,14 +55,22 @@ async def _follow(process: BackgroundProcess, printer: Printer) -> Outcome:
         await asyncio.sleep(POLL_SECONDS)
 
 
-async def _backup(backend: BackendApi, environment: str, order: Order, printer: Printer) -> Outcome:
+def _report_to(printer: Printer) -> Report:
     def report(text: str, level: Level = "info") -> None:
         printer.line("", "", level, text)
 
+    return report
+
+
+async def _request_backup(backend: BackendApi, environment: str, order: Order, printer: Printer) -> Outcome:
+    return Outcome("succeeded", await backend.transfer.request_backup(environment, _report_to(printer)))
+
+
+async def _backup(backend: BackendApi, environment: str, order: Order, printer: Printer) -> Outcome:
     passphrase = known_passphrase(order.passphrase.decode())
     target = f"{environment}/{order.target}".rstrip("/")
     message = await backend.transfer.backup(
-        target, location(order.file), passphrase, report, with_volumes=order.volumes
+        target, location(order.file), passphrase, _report_to(printer), with_volumes=order.volumes
     )
     return Outcome("succeeded", message)
 
@@ -102,6 +110,7 @@ async def _deploy_plan(backend: BackendApi, environment: str, order: Order, prin
 
 COMMANDS: Mapping[str, Callable[[BackendApi, str, Order, Printer], Awaitable[Outcome]]] = {
     orders.BACKUP: _backup,
+    orders.REQUEST_BACKUP: _request_backup,
     orders.EXPORT: _export,
     orders.MAINTAIN: _maintain,
     orders.ROTATE: _rotate,

@@ -27,14 +27,27 @@ volumes_option = click.option("--volumes", is_flag=True, help="Also save the dat
 
 @click.command()
 @target_argument("ENVIRONMENT[/CLUSTER]", Targets((CLUSTER, HOST), alone=True))
-@click.argument("file", type=LocationType())
+@click.argument("file", type=LocationType(), required=False)
 @volumes_option
 @passphrase_option
 @json_option
-def backup(target: str, file: Location, volumes: bool, passphrase_file: Path | None, as_json: bool) -> None:
-    """Save an environment with its keys and the state of its clusters to a new FILE, encrypted with a passphrase."""
+def backup(target: str, file: Location | None, volumes: bool, passphrase_file: Path | None, as_json: bool) -> None:
+    """Save an environment with its keys and the state of its clusters to a new FILE, encrypted with a passphrase.
+
+    Without a FILE, the machines write a backup to the bucket of the document's `backups` now, with all volumes.
+    """
+    if file is None:
+        if passphrase_file:
+            raise click.UsageError("--passphrase-file needs a FILE; the document says how the machines save")
+        _request(target, as_json=as_json)
+        return
     passphrase = partial(read_passphrase, passphrase_file, new=True)
     message = run(
         lambda backend: backend.transfer.backup(target, file, passphrase, print_progress, with_volumes=volumes)
     )
     print_result(message, as_json=as_json, environment=target.partition("/")[0], file=str(file))
+
+
+def _request(target: str, *, as_json: bool) -> None:
+    name = run(lambda backend: backend.transfer.request_backup(target, print_progress))
+    print_result(f"the machines have written {name}", as_json=as_json, environment=target.partition("/")[0], file=name)

@@ -19,7 +19,7 @@ from core.remote.client import Client, path_of
 from core.remote.guardrails import refuse_guarded
 from core.remote.tasks import Reporting, Tasks
 from core.store.buckets.path import Location, require_new_file
-from core.support.errors import Refusal
+from core.support.errors import Refusal, Trouble
 
 
 class ServerBackups:
@@ -63,6 +63,13 @@ class ServerFiles:
         environment, _, component = target.rstrip("/").partition("/")
         request = {"kind": "backup", "component": component, "volumes": with_volumes}
         return await self._download(environment, file, passphrase, Reporting(report), **request)
+
+    async def request_backup(self, target: str, report: Report) -> str:
+        environment, _, component = target.rstrip("/").partition("/")
+        outcome = await self._tasks.run(_backups_path(environment), {"component": component}, Reporting(report))
+        if not outcome.good:
+            raise Trouble(outcome.message)
+        return outcome.message
 
     async def _download(
         self, environment: str, file: Location, passphrase: Passphrase, printer: Printer, **request: object

@@ -41,6 +41,7 @@ class AllTransfer:
     def __init__(self, router: Router, local: TransferApi, remote: ServerFiles) -> None:
         self.export = router.call(local.export, remote.export)
         self.backup = router.call(local.backup, remote.backup)
+        self.request_backup = router.call(local.request_backup, remote.request_backup)
         # Always local: an environment reaches the server only by a move.
         self.import_ = local.import_
         self._local, self._remote = local, remote

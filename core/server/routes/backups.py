@@ -9,6 +9,7 @@ from typing import Annotated
 
 from fastapi import APIRouter, Path
 from fastapi.responses import StreamingResponse
+from pydantic import Field
 
 from core.api.home import orders
 from core.api.home.orders import Order
@@ -16,7 +17,7 @@ from core.api.team.tasks import StoredBackup, Task
 from core.backend.maintenance.transfer import backup_file
 from core.environment.backups.listing import ListedBackup, list_backups
 from core.server.backups import own_backups, verify_own_backup
-from core.server.routes.bodies import Body, Passphrase
+from core.server.routes.bodies import Body, Passphrase, Word
 from core.server.routes.files import BINARY, sealed
 from core.server.routes.requests import Anybody, CallerRequest, Member, Queue
 from core.server.tasks.stored_backups import find_backup, stored_backups
@@ -35,11 +36,21 @@ class Copy(Body):
     passphrase: Passphrase
 
 
+class BackupRequest(Body):
+    component: Word = Field("", description="The only cluster or Docker host that writes its part.")
+
+
 @router.get("/environments/{environment}/backups")
 async def list_stored_backups(request: Member) -> list[StoredBackup]:
     """The nightly backups of an environment, newest first."""
     request.caller.require("restore", request.name)
     return [_stored(backup) for backup in await request.call(stored_backups, request.record)]
+
+
+@router.post("/environments/{environment}/backups", status_code=202)
+async def request_backup(request: Member, queue: Queue, wanted: BackupRequest) -> Task:
+    """Queue a backup that the machines write to the document's bucket; the task's message is its name."""
+    return await queue.submit(request, Order(orders.REQUEST_BACKUP, wanted.component))
 
 
 @router.post("/environments/{environment}/backups/{backup}/verification", status_code=202)

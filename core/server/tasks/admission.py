@@ -28,6 +28,7 @@ from core.support.errors import Refusal
 _PERMISSIONS = {
     orders.RECOVER: "restore",
     orders.BACKUP: "export",
+    orders.REQUEST_BACKUP: "export",
     orders.HAND_OVER: "export",
     orders.CHECK_DRIFT: "plan",
     orders.VERIFY_BACKUP: "restore",

@@ -57,6 +57,7 @@ class Execution:
             orders.RECOVER: self._recover,
             orders.EXPORT: self._export,
             orders.BACKUP: self._backup,
+            orders.REQUEST_BACKUP: self._request_backup,
             orders.VERIFY_BACKUP: self._verify_backup,
             orders.FETCH_BACKUP: self._fetch_backup,
             orders.IMPORT: self._import,
@@ -146,6 +147,10 @@ class Execution:
         target, backup = f"{self._name}/{self._order.target}".rstrip("/"), self._backend.transfer.backup
         await backup(target, self._output(), self._passphrase, self._printer.report, with_volumes=self._order.volumes)
         return self._written()
+
+    async def _request_backup(self) -> Outcome:
+        target = f"{self._name}/{self._order.target}".rstrip("/")
+        return Outcome("succeeded", await self._backend.transfer.request_backup(target, self._printer.report))
 
     async def _verify_backup(self) -> Outcome:
         record, name = self._backend.records.record(self._name), self._order.target

@@ -71,6 +71,9 @@ class FakeFiles:
     ) -> str:
         raise Refusal("the console does this as an order")
 
+    async def request_backup(self, target: str, report: Report) -> str:
+        raise Refusal("the console does this as an order")
+
     async def import_(self, file: Location, passphrase: Passphrase, report: Report) -> str:
         await self.restore_point(file, passphrase)
         self.record("import", file.name)

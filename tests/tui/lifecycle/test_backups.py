@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -10,6 +11,7 @@ from core.api.home.backups import BackupFile, BackupLabel, Snapshot
 from core.api.home.losses import Loss
 from core.api.home.orders import Order
 from core.api.home.trash import TrashListing
+from core.api.status import ConditionStatus
 from core.support.errors import Refusal, Trouble
 from tests.tui.actions.places import read_only
 from tests.tui.conftest import Open
@@ -72,6 +74,16 @@ async def test_a_passphrase_is_masked_typed_twice_and_kept_as_typed(
         await driven.press("escape")
         fake.orders.endings.put_nowait(Trouble("the disk is full"))
         await driven.until(lambda: driven.notice == "Backup of lab: the disk is full")
+
+
+async def test_machines_that_write_scheduled_backups_write_one_now(console: Open, fake: FakeBackend) -> None:
+    late = ConditionStatus("BackupsOnSchedule", "False", "Late", "kube-1: the backup of 03:00 is late")
+    fake.statuses["lab"] = replace(fake.statuses["lab"], conditions=(late,))
+    async with console(SMALL, first=LAB) as driven:
+        await run_command(driven, "backup")
+        await answer(driven, "the bucket of scheduled backups")
+        await see(driven, "Backup of lab", "running")
+        assert fake.orders.started == [("lab", Order("request-backup"))]
 
 
 async def test_an_order_is_cancelled_from_its_report(console: Open) -> None:

@@ -6,9 +6,11 @@ import shlex
 from collections.abc import Sequence
 from datetime import datetime
 
-from core.api.home.orders import BACKUP, EXPORT, Order
+from core.api.health import BACKUPS_ON_SCHEDULE
+from core.api.home.orders import BACKUP, EXPORT, REQUEST_BACKUP, Order
 from core.api.home.prompts import known_passphrase
 from core.api.local.files import expand_location, expand_path, require_new_file, write_private
+from core.api.status import EnvironmentStatus
 from tui.actions.lifecycle.orders import report_order
 from tui.actions.main_view import MainView
 from tui.dialogs.form import Field
@@ -25,13 +27,25 @@ from tui.lifecycle.backups_screen import backup_directories, remember_directory
 from tui.state.console_actions import Offer
 from tui.widgets.messages import Notice
 
-_ALL = "all parts"
+_ALL, _BUCKET, _FILE = "all parts", "the bucket of scheduled backups", "a new file"
 _KEEP_SAFE = "Whoever has the file and its passphrase controls the environment."
 
 
 async def back_up(screen: MainView, offer: Offer) -> None:
-    """Write a backup to a new file."""
+    """Have the machines write a backup, if they write scheduled ones, or write one to a new file."""
     status = offer.selection.environment
+    if any(condition.type == BACKUPS_ON_SCHEDULE for condition in status.conditions):
+        text = "The machines can save etcd and all volumes now, as they do on their schedule."
+        question = Question(f"Back up {status.environment}", [(text, "text")], "Continue")
+        if not (values := await ask(screen, question, [Field("place", "To", "choice", _BUCKET, (_BUCKET, _FILE))])):
+            return
+        if values["place"] == _BUCKET:
+            await report_order(screen, f"Backup of {status.environment}", status.environment, Order(REQUEST_BACKUP))
+            return
+    await _back_up_to_file(screen, status)
+
+
+async def _back_up_to_file(screen: MainView, status: EnvironmentStatus) -> None:
     parts = [part.name for part in status.components if part.kind in ("KubernetesCluster", "DockerStandaloneHost")]
     fields = [Field("volumes", "With the data of volumes", "flag", "no", help="of local claims and Docker volumes")]
     if len(parts) > 1:
