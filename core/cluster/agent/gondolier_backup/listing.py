@@ -8,12 +8,15 @@ from __future__ import annotations
 
 import json
 import stat
+import struct
 import tarfile
 from collections.abc import Iterable, Iterator, Sequence
 from typing import IO, NamedTuple
 
 CHUNK = 1 << 20
 _BLOCK = tarfile.BLOCKSIZE
+_ACLS = {"system.posix_acl_access": "SCHILY.acl.access", "system.posix_acl_default": "SCHILY.acl.default"}
+_ACL_TAGS = {1: "user:", 2: "user:{}", 4: "group:", 8: "group:{}", 16: "mask:", 32: "other:"}
 _TYPES = {
     stat.S_IFREG: tarfile.REGTYPE,
     stat.S_IFDIR: tarfile.DIRTYPE,
@@ -126,6 +129,7 @@ def _header(entry: Entry, kind: bytes, size: int, records: dict[str, str]) -> by
     seconds, nanoseconds = divmod(abs(entry.mtime), 10**9)
     records = {"path": name, "mtime": f"{'-' * (entry.mtime < 0)}{seconds}.{nanoseconds:09}"} | records
     records |= {f"SCHILY.xattr.{key}": value for key, value in entry.attributes}
+    records |= {_ACLS[key]: _acl_text(value) for key, value in entry.attributes if key in _ACLS}
     header = tarfile.TarInfo(name[:100])
     header.type, header.mode, header.linkname = kind, stat.S_IMODE(entry.mode), records.get("linkpath", "")[:100]
     header.size, header.uid, header.gid, header.mtime = size, entry.uid, entry.gid, entry.mtime // 10**9
@@ -134,6 +138,15 @@ def _header(entry: Entry, kind: bytes, size: int, records: dict[str, str]) -> by
     text = b"".join(_record(key, value) for key, value in records.items())
     extension.type, extension.size = tarfile.XHDTYPE, len(text)
     return _block(extension) + _padded(text) + _block(header)
+
+
+def _acl_text(attribute: str) -> str:
+    """`tar --acls` removes an ACL that it gets only as an attribute (Linux, include/uapi/linux/posix_acl_xattr.h)."""
+    lines = []
+    for tag, rights, number in struct.iter_unpack("<HHI", as_bytes(attribute)[4:]):
+        letters = "".join(letter if rights & bit else "-" for letter, bit in zip("rwx", (4, 2, 1), strict=True))
+        lines.append(f"{_ACL_TAGS[tag].format(number)}:{letters}\n")
+    return "".join(lines)
 
 
 def _block(header: tarfile.TarInfo) -> bytes:
