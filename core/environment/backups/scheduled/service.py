@@ -28,7 +28,7 @@ UNIT = f"{NAME}.service"
 _MODULES = (
     *(
         f"core/cluster/agent/{name}.py"
-        for name in ("gondolier_backup/*", "gondolier_acme/api", "gondolier_acme/settings")
+        for name in ("gondolier_backup/*", "gondolier_acme/api", "gondolier_acme/settings", "gondolier_alarms/settings")
     ),
     "core/support/cron.py",
 )
