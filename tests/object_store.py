@@ -51,26 +51,27 @@ class ObjectStore:
 @pytest.fixture(scope="module")
 def store(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ObjectStore]:
     """Its variables are set for the tests, and for the programs that they start."""
-    with _running(tmp_path_factory.mktemp("store")) as running, pytest.MonkeyPatch.context() as patch:
+    with store_running(tmp_path_factory.mktemp("store")) as running, pytest.MonkeyPatch.context() as patch:
         for name, value in running.variables.items():
             patch.setenv(name, value)
         yield running
 
 
 @contextmanager
-def _running(directory: Path) -> Iterator[ObjectStore]:
-    """A store with an empty `BUCKET`."""
+def store_running(directory: Path, address: str = "127.0.0.1", namespace: str = "") -> Iterator[ObjectStore]:
+    """A store with an empty `BUCKET`; for real machines, at an address of a network namespace."""
+    enter = ["ip", "netns", "exec", namespace] if namespace else []
     port = free_port()
     variables = {
-        "AWS_ENDPOINT_URL": f"https://127.0.0.1:{port}",
+        "AWS_ENDPOINT_URL": f"https://{address}:{port}",
         "AWS_CA_BUNDLE": str(directory / "store.crt"),
         "AWS_ACCESS_KEY_ID": USER,
         "AWS_SECRET_ACCESS_KEY": SECRET,
     }
-    _configure(directory)
+    _configure(directory, address)
     with (
         (directory / "log").open("wb") as log,
-        subprocess.Popen(_command(port), cwd=directory, stdout=log, stderr=log) as process,
+        subprocess.Popen([*enter, *_command(address, port)], cwd=directory, stdout=log, stderr=log) as process,
     ):
         try:
             yield _with_bucket(ObjectStore(variables, _client(variables)), directory / "log")
@@ -79,20 +80,20 @@ def _running(directory: Path) -> Iterator[ObjectStore]:
     shutil.rmtree(directory / "data")
 
 
-def _configure(directory: Path) -> None:
+def _configure(directory: Path, address: str) -> None:
     (directory / "data").mkdir(parents=True)
     user = {"name": USER, "credentials": [{"accessKey": USER, "secretKey": SECRET}], "actions": ["Admin"]}
     (directory / "users.json").write_text(json.dumps({"identities": [user]}))
     request = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -subj /CN=store"
-    files = "-addext subjectAltName=IP:127.0.0.1 -keyout store.key -out store.crt"
+    files = f"-addext subjectAltName=IP:{address} -keyout store.key -out store.crt"
     subprocess.run(["openssl", *request.split(), *files.split()], cwd=directory, capture_output=True, check=True)
 
 
-def _command(port: int) -> list[str]:
+def _command(address: str, port: int) -> list[str]:
     ports = [f"-{name}{kind}={free_port()}" for name in _PORTS for kind in ("", ".grpc")]
     store = ["-dir=data", "-volume.max=200", "-master.volumeSizeLimitMB=1024", "-master.telemetry=false"]
     s3 = ["-s3", "-s3.config=users.json", "-s3.cert.file=store.crt", "-s3.key.file=store.key", "-s3.port.iceberg=0"]
-    return ["weed", "server", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", *ports, *store, *s3, f"-s3.port.https={port}"]
+    return ["weed", "server", f"-ip={address}", f"-ip.bind={address}", *ports, *store, *s3, f"-s3.port.https={port}"]
 
 
 def _client(variables: dict[str, str]) -> Any:

@@ -24,7 +24,7 @@ class Ledger:
         self._writer = threading.Thread(target=self._write)
 
     def __enter__(self) -> Ledger:
-        self._ask("create table ledger (number integer primary key)")
+        self.ask("create table ledger (number integer primary key)")
         self._writer.start()
         return self
 
@@ -36,19 +36,19 @@ class Ledger:
         """Wait until the database has accepted some more rows."""
         enough, deadline = len(self.acknowledged) + 10, time.monotonic() + PATIENCE
         while len(self.acknowledged) < enough:
-            assert time.monotonic() < deadline, f"no row is accepted: {self._ask('select count(*) from ledger')}"
+            assert time.monotonic() < deadline, f"no row is accepted: {self.ask('select count(*) from ledger')}"
             time.sleep(0.1)
 
     def missing(self) -> set[int]:
         """The acknowledged rows that the database does not have, once it accepts rows again."""
         self.wait_for_writes()
         acknowledged = set(self.acknowledged)
-        return acknowledged - set(map(int, self._ask("select number from ledger").split()))
+        return acknowledged - set(map(int, self.ask("select number from ledger").split()))
 
     def _write(self) -> None:
         for number in itertools.count():
             try:
-                self._ask(f"insert into ledger values ({number})")
+                self.ask(f"insert into ledger values ({number})")
                 self.acknowledged.append(number)
                 self.answered.append(time.time())
             except (AssertionError, subprocess.TimeoutExpired):
@@ -56,7 +56,7 @@ class Ledger:
             if self._closing.wait(0.3):
                 return
 
-    def _ask(self, query: str) -> str:
+    def ask(self, query: str) -> str:
         words = (*self._client, query)
         completed = subprocess.run(words, env=self._environ, capture_output=True, text=True, timeout=20, check=False)
         assert completed.returncode == 0, f"{query}: {completed.stderr}"
