@@ -211,8 +211,8 @@ def test_a_dropped_table_comes_back_with_its_volume_alone(site: Site, ledger: Le
     web = site.shell("crictl ps --quiet --name site")
 
     lab.run("import", backup["file"], *site.passphrase)
-    losses = ("--accept-loss", "alpha/default/sql-postgresql-data")
-    print(lab.run("restore", backup["file"], "--volume", "sql-postgresql-data", "--yes", *losses))
+    losses = ("--accept-loss", "alpha/default/sql-postgresql")
+    print(lab.run("restore", backup["file"], "--volume", "sql-postgresql", "--yes", *losses))
 
     assert site.database().ask("select count(*) from invoices").strip() == "1000"
     assert acknowledged_before(ledger, backup["time"]) <= site.rows()

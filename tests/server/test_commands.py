@@ -208,6 +208,12 @@ def test_backups_restores_and_the_trash(server: Server, ada: Home, admin: Api) -
         admin("DELETE", f"{canary}/canary")
         assert answer(ada, f"restore {source} --yes")["state"] == "succeeded"
         admin("GET", f"{canary}/canary")
+    Path("onto.yaml").write_text(f"{DOCUMENT}# after the loss\n")
+    assert answer(ada, "restore saved --document onto.yaml --yes")["state"] == "succeeded"
+    assert (
+        "# after the loss" in gondolier(ada, f"history lab {len(answer(ada, 'history lab'))}")
+        and answer(ada, "drafts lab") == []
+    )
     assert "only an administrator" in gondolier(server.user("owner", "own"), "restore saved --yes", 4)
     assert "cannot be moved" in gondolier(ada, "move lab home", 4)
     gondolier(ada, "abandon lab")

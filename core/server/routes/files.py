@@ -210,7 +210,9 @@ async def _restoring(request: EnvironmentRequest, restore: Restore) -> Order:
     if not restore.draft:
         return order
     request.caller.require("deploy", request.name)
-    if (draft := await request.call(request.service.store.drafts.of, request.name, request.caller.name)) is None:
+    if (
+        draft := await request.service.call(request.service.store.drafts.of, request.name, request.caller.name)
+    ) is None:
         raise Refusal("you have no draft to restore onto", where=request.name, fix="save the document first")
     return replace(order, document=draft.document, base=draft.base)
 
