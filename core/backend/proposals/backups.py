@@ -31,14 +31,16 @@ async def backup_settings(interview: Interview) -> dict[str, str]:
     """The settings below `backups` that the request lacks, by their dotted paths; none without a bucket."""
     if not (bucket := await _bucket(interview)):
         return {}
-    given = {path.split(".")[1] for path in interview.request.settings if path.startswith("backups.")}
+    declared = {path.split(".")[1] for path in interview.request.settings if path.startswith("backups.")}
     fields: dict[str, object] = {"bucket": bucket, **_from_variables()}
-    if "endpoint" not in given | fields.keys():
+    if "endpoint" not in declared | fields.keys():
         fields["endpoint"] = await _ask_endpoint(interview)
     fields |= {name: {"env": variable} for name, variable in _CREDENTIALS.items()}
-    if "passphrase" not in given:
+    if "passphrase" not in declared:
         fields["passphrase"] = {"file": portable_path(await _passphrase_file(interview))}
-    return {f"backups.{name}": to_inline_yaml(value) for name, value in fields.items() if value and name not in given}
+    return {
+        f"backups.{name}": to_inline_yaml(value) for name, value in fields.items() if value and name not in declared
+    }
 
 
 def prepare_backups(interview: Interview, backups: Backups) -> None:

@@ -41,7 +41,7 @@ async def proposed(choices: CloudChoices = CLOUD, user: User | None = None, **fi
 
 
 async def test_answers_lead_to_https() -> None:
-    user = User("3", "203.0.113.7, 10.0.0.0/8", "Shop.Example.org.", "yes", "ada@example.org")
+    user = User("3", "203.0.113.7, 10.0.0.0/8", "Shop.Example.org.", "yes", "ada@example.org", "")
     document = await proposed(user=user, access=())
     chosen = {"image": "Debian 12", "flavor": "medium", "external_network": "public"}
     access = ["203.0.113.7/32", "10.0.0.0/8"]
@@ -51,7 +51,7 @@ async def test_answers_lead_to_https() -> None:
     assert pod["applications"][0]["ports"] == [{"port": 80, "scope": "public", "host": "shop.example.org"}]
 
 
-@pytest.mark.parametrize("answers", [(), ("no",)])
+@pytest.mark.parametrize("answers", [(), ("no", "")])
 async def test_terms_are_never_accepted_by_default(answers: tuple[str, ...]) -> None:
     document = await proposed(user=(user := User(*answers)), servers=1, domain="shop.example.org")
     assert ("acme" in document["components"][0], "self-signed" in user.seen) == (False, True)
