@@ -13,13 +13,13 @@ from core.support.tar import tarfile
 COMMIT = "a26bdbe5"
 
 
-def unpack_last_release(directory: Path) -> dict[str, str]:
+def unpack_last_release(directory: Path, commit: str = COMMIT) -> dict[str, str]:
     """Returns the variables with which a new interpreter runs it."""
     archive = subprocess.run(
-        ["git", "archive", COMMIT], cwd=Path(__file__).parents[1], capture_output=True, check=False
+        ["git", "archive", commit], cwd=Path(__file__).parents[1], capture_output=True, check=False
     )
     if archive.returncode:
-        pytest.skip(f"the history of this checkout lacks {COMMIT}")
+        pytest.skip(f"the history of this checkout lacks {commit}")
     with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as files:
         files.extractall(directory, filter="tar")
     return {"PYTHONPATH": str(directory), "PYTHONSAFEPATH": "1"}

@@ -33,7 +33,7 @@ class Impact:
     """The applications, data and services that are lost if a machine fails.
 
     `restarting` applications have all their replicas there, and start again on another machine; `stopping` ones do not.
-    `data` are local volumes, `addresses` those of published ports that no other machine takes over.
+    `data` are local volumes and host paths, `addresses` those of published ports that no other machine takes over.
     """
 
     restarting: tuple[str, ...] = ()
@@ -125,6 +125,22 @@ class ApplicationStatus:
 
 
 @dataclass(frozen=True, slots=True)
+class DataStatus:
+    """A "claim", a Docker "volume" or a "host-path"; `machine` is empty if none has it, or that is not known.
+
+    `saved` is the time of its newest backup, None if it is in none. `reason` says why backups leave it out, if they do.
+    It `may_be_newer` if the machine that writes its scheduled backups does not answer.
+    """
+
+    kind: str
+    name: str
+    machine: str = ""
+    saved: float | None = None
+    reason: str = ""
+    may_be_newer: bool = False
+
+
+@dataclass(frozen=True, slots=True)
 class ComponentStatus:
     """A component and its known state; fields that do not apply to its kind are empty.
 
@@ -132,7 +148,7 @@ class ComponentStatus:
     `namespace` the namespace of that object. `seen` is None if machines and replicas are current, otherwise the time
     when they were last read, 0 if never. A cluster's first certificate ends at `certificates_end`, in seconds since the
     epoch. A pod is `published` if it has a port for clients outside its cluster. `applications` is empty while
-    they cannot be seen; a cluster has its ingress controller there.
+    they cannot be seen; a cluster has its ingress controller there. `data` is then as of the last backup.
     """
 
     name: str
@@ -157,6 +173,7 @@ class ComponentStatus:
     pools: tuple[PoolStatus, ...] = ()
     published: bool = False
     applications: tuple[ApplicationStatus, ...] = ()
+    data: tuple[DataStatus, ...] = ()
 
 
 LIVE_RUN = ("deploying", "deleting")

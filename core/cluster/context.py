@@ -56,6 +56,7 @@ class ClusterContext(MachineContext):
     has handed them over. The machines in `keeping_settings` get no declared settings in this run. `arriving` are
     the workers that are not in service yet, and will be; `update_order` has the nodes that are. `members` are etcd's:
     None if it was never up, empty if it does not answer. `addons` are the names of the enabled add-ons.
+    `host_paths` are those that declared applications may write to; the pods in `release_namespaces` may have more.
     """
 
     blueprint: Blueprint
@@ -68,6 +69,8 @@ class ClusterContext(MachineContext):
     update_order: UpdateOrder = field(default_factory=UpdateOrder)
     members: Sequence[Member] | None = None
     addons: frozenset[str] = frozenset()
+    host_paths: Sequence[str] = ()
+    release_namespaces: Sequence[str] = ()
 
     @property
     def name(self) -> str:

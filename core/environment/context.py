@@ -36,6 +36,7 @@ from core.machines.artifacts import effective_table
 from core.machines.observed import HostFacts
 from core.machines.ssh.connections import Connections
 from core.model.environment import Environment
+from core.model.host_data import declared_host_paths, release_namespaces
 from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.docker_host import DockerStandaloneHost
 from core.model.schema.machine_names import MachineName
@@ -314,6 +315,8 @@ class EnvironmentContext:
             store=self.store,
             api=self.api(cluster.name),
             as_installed=is_kept,
+            host_paths=declared_host_paths(self.environment, cluster.name),
+            release_namespaces=release_namespaces(self.environment, cluster.name),
             identity=lambda node: self._identity(cluster, node),
             ownership=self.ownership,
             check=lambda name, facts: self.admission.check(cluster, name, facts),

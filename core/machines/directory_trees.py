@@ -178,8 +178,10 @@ async def run_on_tree(
 
 def tree_command(function: str, *directories: str, stamp: str = "") -> str:
     """The script with a call of one of its functions."""
+    # A host path may lie directly below the root; it is only read with these functions.
+    depth = 2 if function in ("look", "pack") else 3
     for directory in directories:
         path = PurePosixPath(directory)
-        if str(path) != directory or not path.is_absolute() or len(path.parts) < 3 or ".." in path.parts:
+        if str(path) != directory or not path.is_absolute() or len(path.parts) < depth or ".." in path.parts:
             raise Trouble(f"{directory!r} is not the directory of a volume", fix="use a plain absolute path")
     return f"{_TREE_SCRIPT}\n{shlex.join([function, *directories, *([stamp] if stamp else [])])}"

@@ -26,8 +26,11 @@ from core.support.errors import Refusal
 NAME = "gondolier-export"
 """The first word of the file."""
 
-FORMAT = 2
-"""To be raised when an older program could not import the file."""
+FORMAT = 3
+"""To be raised when an older program could not import or restore the file."""
+
+PLAIN_FORMAT = 2
+"""The format of files without a volume that is restored in place, which 0.4.0 would swap like any other."""
 
 _FIRST_LINE = re.compile(rf"{NAME} (\d+) (\d+) ([0-9a-f]{{64}})\n".encode())
 _MAX_FIRST_LINE, _MAX_LABEL = 128, 1 << 16
@@ -39,13 +42,25 @@ Opener = Callable[[], AbstractContextManager[ZipFile]]
 
 @dataclass(frozen=True, slots=True)
 class Label:
-    """The metadata that is readable without the passphrase; `id` distinguishes environments of the same name."""
+    """The metadata that is readable without the passphrase; `id` distinguishes environments of the same name.
+
+    `omitted` names the data that a backup lacks, as losses do, and `missing` the clusters that gave no snapshot. Both
+    are None for an export, and for a backup of 0.4.0. `format` is that of the file's first line.
+    """
 
     environment: str
     id: str
     time: float
     clusters: tuple[str, ...] = ()
     volumes: int = 0
+    omitted: tuple[str, ...] | None = None
+    missing: tuple[str, ...] | None = None
+    format: int = PLAIN_FORMAT
+
+    @property
+    def is_restorable(self) -> bool:
+        """Whether `restore` takes the file. Where there is no cluster, keys and the document are all that it needs."""
+        return bool(self.clusters or self.volumes) or self.missing == ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,14 +89,14 @@ def new_archive(path: Location, label: Label, passphrase: str) -> Iterator[ZipFi
     Raises:
         Trouble: it cannot be written.
     """
-    digest, label_line = hashlib.sha256(), f"{json.dumps(asdict(label))}\n".encode()
+    digest, label_line = hashlib.sha256(), _label_line(label)
     with new_file(path) as file:
 
         def write(content: bytes) -> None:
             digest.update(content)
             file.write(content)
 
-        start = file.write(_first_line(0, digest.hexdigest()))
+        start = file.write(_first_line(label.format, 0, digest.hexdigest()))
         write(label_line)
         sealer = Sealer(write, passphrase, label_line)
         with ZipFile(sealer, "w", ZIP_DEFLATED, compresslevel=1) as archive:
@@ -89,12 +104,23 @@ def new_archive(path: Location, label: Label, passphrase: str) -> Iterator[ZipFi
         sealer.finish()
         size = file.tell() - start
         file.seek(0)
-        file.write(_first_line(size, digest.hexdigest()))
+        file.write(_first_line(label.format, size, digest.hexdigest()))
 
 
-def _first_line(size: int, sha256: str) -> bytes:
+def _label_line(label: Label) -> bytes:
+    """With so many omitted names that the line would not be read, the last ones give way to their number."""
+    fields = {name: value for name, value in asdict(label).items() if value is not None and name != "format"}
+    names = label.omitted or ()
+    count = len(names)
+    while len(line := f"{json.dumps(fields)}\n".encode()) > _MAX_LABEL and count:
+        count //= 2
+        fields["omitted"] = [*names[:count], f"{len(names) - count} more"]
+    return line
+
+
+def _first_line(version: int, size: int, sha256: str) -> bytes:
     """Always of the same length, because it is written again at the end."""
-    return f"{NAME} {FORMAT} {size:020} {sha256}\n".encode()
+    return f"{NAME} {version} {size:020} {sha256}\n".encode()
 
 
 def is_export(path: Location) -> bool:
@@ -116,7 +142,8 @@ def read_header(path: Location) -> ExportFile:
         present = file.seek(0, io.SEEK_END) - start
     if present < size:
         raise Refusal(f"the file is incomplete: {present} of {size} bytes", fix=_COPY_AGAIN)
-    return ExportFile(path, version, sha256, start, label_line, _parse_label(label_line) if version > 1 else None)
+    label = _parse_label(label_line, version) if version > 1 else None
+    return ExportFile(path, version, sha256, start, label_line, label)
 
 
 def verify_checksum(path: Location) -> ExportFile:
@@ -144,12 +171,13 @@ def _parse_first_line(line: bytes) -> tuple[int, int, str]:
     return version, int(header[2]), header[3].decode()
 
 
-def _parse_label(line: bytes) -> Label:
+def _parse_label(line: bytes, version: int) -> Label:
     try:
         fields = json.loads(line)
         name, identity, clusters = str(fields["environment"]), str(fields["id"]), tuple(map(str, fields["clusters"]))
         created = datetime.fromtimestamp(fields["time"], UTC)
-        return Label(name, identity, created.timestamp(), clusters, int(fields["volumes"]))
+        omitted, missing = (tuple(map(str, fields[key])) if key in fields else None for key in ("omitted", "missing"))
+        return Label(name, identity, created.timestamp(), clusters, int(fields["volumes"]), omitted, missing, version)
     except (ValueError, KeyError, TypeError, OverflowError, OSError):
         raise _damaged("its label cannot be read") from None
 

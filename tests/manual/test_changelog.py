@@ -86,7 +86,7 @@ def test_the_table_says_how_a_snapshots_label_begins() -> None:
 
 
 def test_every_format_has_a_release_and_a_commit() -> None:
-    assert {release for _, _, release, _, _ in FORMATS} <= set(RELEASES)
+    assert {release for _, _, release, _, _ in FORMATS} <= set(SECTIONS)
     assert all(re.fullmatch(r"`[0-9a-f]{7,}`", commit) for _, _, _, commit, _ in FORMATS)
 
 

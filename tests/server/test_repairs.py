@@ -47,7 +47,10 @@ class Watched:
         return completed.stdout
 
     def vanish(self, machine: str) -> None:
-        fault = {"kind": "machine-vanished", "environment": "lab", "machine": machine}
+        self.inject("machine-vanished", machine)
+
+    def inject(self, kind: str, machine: str) -> None:
+        fault = {"kind": kind, "environment": "lab", "machine": machine}
         asyncio.run(Client(self.server.home.path).request("inject", dict, **fault))
 
     def told(self, kind: str, text: str = "") -> Any:
@@ -172,6 +175,22 @@ def test_the_event_has_both_addresses_of_a_replaced_gateway(lab: Watched) -> Non
     lab.vanish("gateway-1")
     text = lab.told("task", "gateway-1 was replaced")["text"]
     assert f"its public address changed from {old} to {lab.address('gateway-1')}" in text
+    lab.deploy(declared())
+
+
+def test_a_machine_that_may_have_a_host_path_is_left_to_a_person(lab: Watched) -> None:
+    (_, other), with_files = lab.workers(), json.loads(declared())
+    uploads = {"/uploads": {"kind": "host-path", "path": "/srv/uploads"}}
+    with_files["components"].append(pod("files", application("main", volumes=uploads)))
+    lab.deploy(json.dumps(with_files))
+    lab.shell(other, "mkdir -p /srv/uploads; echo photo > /srv/uploads/f")
+    assert f"▲ host path {other}:/srv/uploads" in gondolier(lab.server.home, "status lab")
+    lab.shell(other, "systemctl disable --now kubelet")
+    lab.inject("connection-refused", other)
+    message = lab.told("task")["task"]["message"]
+    assert "needs a person" in message and f"alpha/{other}:/srv/uploads" in message
+    asyncio.run(Client(lab.server.home.path).request("clear", int))
+    assert lab.shell(other, "cat /srv/uploads/f") == "photo\n"
     lab.deploy(declared())
 
 

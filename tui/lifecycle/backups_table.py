@@ -24,6 +24,7 @@ class SavedState:
     contents: str
     problem: str = ""
     verified: bool = False
+    omitted: tuple[str, ...] = ()
 
     @property
     def is_snapshot(self) -> bool:
@@ -39,12 +40,15 @@ def of_snapshot(snapshot: Snapshot) -> SavedState:
 
 
 def of_backup(backup: BackupFile) -> SavedState:
-    """The row of a backup file. A file with neither snapshots nor volumes is an export."""
+    """The row of a backup file. A file that says nothing of snapshots and volumes is an export."""
     if (label := backup.label) is None:
         return SavedState(backup.path, "backup", None, backup.size, "unknown", backup.problem)
     parts = [*label.clusters, *([format_count(label.volumes, "volume")] if label.volumes else [])]
-    kind = "backup" if parts else "export"
-    return SavedState(backup.path, kind, label.time, backup.size, ", ".join(parts) or "only keys", backup.problem)
+    kind, omitted = "backup" if parts or label.omitted is not None else "export", label.omitted or ()
+    contents = (", ".join(parts) or "only keys") + (
+        f"; lacks {format_count(len(omitted), 'volume')}" if omitted else ""
+    )
+    return SavedState(backup.path, kind, label.time, backup.size, contents, backup.problem, omitted=omitted)
 
 
 _STATES: Mapping[str, State] = {"failed": "failed", "verified": "ready", "unverified": "planned"}
@@ -75,4 +79,5 @@ def describe_saved(saved: SavedState) -> list[str]:
         if saved.is_snapshot
         else "The file is encrypted. With its passphrase, another home can take the environment over."
     )
-    return [str(saved.path), f"Contains: {saved.contents}", f"State: {saved.problem or saved.result}", meaning]
+    lacks = [f"Lacks: {', '.join(saved.omitted)}"] if saved.omitted else []
+    return [str(saved.path), f"Contains: {saved.contents}", *lacks, f"State: {saved.problem or saved.result}", meaning]

@@ -11,6 +11,7 @@ from core.api.home.foreground import Outcome
 from core.api.home.printer import Printer
 from core.api.home.prompts import Passphrase
 from core.api.home.reports import Report
+from core.engine.cost import Cost
 
 if TYPE_CHECKING:
     from core.store.buckets.path import Location
@@ -18,12 +19,25 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class BackupLabel:
-    """What a backup says without its passphrase; `time` is in seconds since the epoch."""
+    """What a backup says without its passphrase; `time` is in seconds since the epoch.
+
+    `omitted` names the data that it lacks, as losses do; None if the file does not say.
+    """
 
     environment: str
     time: float
     clusters: tuple[str, ...]
     volumes: int
+    omitted: tuple[str, ...] | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class WrittenBackup:
+    """A new backup: a message for the user, the data that it lacks, and what saving its volumes has cost visitors."""
+
+    message: str
+    omitted: tuple[str, ...] | None
+    costs: tuple[Cost, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,7 +133,7 @@ class TransferApi(Protocol):
 
     async def backup(
         self, target: str, file: Location, passphrase: Passphrase, report: Report, *, with_volumes: bool = False
-    ) -> str:
+    ) -> WrittenBackup:
         """Write "ENVIRONMENT[/COMPONENT]" with its keys and new snapshots."""
         ...
 

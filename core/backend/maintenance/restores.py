@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Collection, Sequence
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, nullcontext
 from dataclasses import replace
 from functools import lru_cache, partial
 
@@ -34,6 +34,7 @@ from core.environment.backups.restore_source import (
     snapshot_source,
 )
 from core.environment.backups.snapshots import named_cluster
+from core.environment.backups.volume_index import contents_of
 from core.environment.backups.volumes.restore_request import (
     omitted_volumes,
     plan_volume_restore,
@@ -51,6 +52,7 @@ from core.environment.restore.checks import (
     restore_losses,
     restore_targets,
 )
+from core.environment.restore.empty_volumes import empty_volume_losses
 from core.environment.restore.rollback import former_document, record_former_versions, rolled_back, version_changes
 from core.environment.restore.stages import prepare_restores, recovery_stages, requested_restore_stages, restore_stages
 from core.operations.journaling import OpenEntry
@@ -88,32 +90,39 @@ class Restores:
     ) -> list[str]:
         """What a restore would do, in sentences. Raises the `Refusal` that it would, as far as that can be known."""
         source = self._source(point)
+        name, record = source.environment, self._store.environments.get(source.environment)
+        is_new = record is None or record.document is None
+        intro = self._describe_import(source)
+        # Machines can be examined only with the file's keys, which a question must not leave in the home.
+        imported = provisional_import(self._store, source, self._clusters(name) if record else (), keep=False)
+        with imported if intro else nullcontext():
+            onto_draft = point.onto_draft or (is_new and record is not None)
+            async with open_site(self._records, source, onto_draft=onto_draft) as site:
+                context = site.context
+                if is_new:
+                    reclaim_machines(context)
+                targets, consent = await self._examine(context, source, accepted, roll_back=roll_back)
+                counted = [target for target in targets if not intro or context.clusters[target.cluster].api_exists]
+                counts = [await describe_newer_objects(context.clusters[each.cluster], each) for each in counted]
+                notes = [*volume_notes(source, context), *_notes(context, source, targets, roll_back=roll_back)]
+                return [*intro, *loss_lines(consent.planned), *counts, *site.notes, *notes]
+
+    def _describe_import(self, source: RestoreSource) -> list[str]:
+        """What the home gets from the file before its machines can be examined. Raises `Refusal` if it may not."""
         name, backup = source.environment, source.backup
         if backup is not None and is_recreated(self._store, source):
-            if not (has_draft := self._store.environments.get(name) is not None):
-                backup.refuse(self._store, recreate_machines=True)
+            has_draft = self._store.environments.get(name) is not None
             return [
                 f"environment {name} is not in this home: it is recreated from the file, "
                 f"with its keys and the state of that time{', on the machines of the new document' * has_draft}",
-                "machines that it still has elsewhere are taken over and lose what was changed since; "
-                "others are recreated",
-                *volume_notes(source),
+                "machines that it still has elsewhere are taken over; others are recreated",
             ]
         self._refuse_forbidden(name)
         lost = lost_keys(self._store, backup, self._clusters(name)) if backup else {}
         # Machines can be examined without the credentials of applications.
         if any(not path.is_relative_to(keys_directory(self._store.home, name) / "secrets") for path in lost):
-            return [
-                f"this home lacks keys of environment {name}: it gets them from the file",
-                "its clusters go back to the state of that time; what was changed in Kubernetes since is lost",
-                *volume_notes(source),
-            ]
-        async with open_site(self._records, source, onto_draft=point.onto_draft) as site:
-            context = site.context
-            targets, consent = await self._examine(context, source, accepted, roll_back=roll_back)
-            counts = [await describe_newer_objects(context.clusters[target.cluster], target) for target in targets]
-            notes = [*volume_notes(source, context), *_notes(context, source, targets, roll_back=roll_back)]
-            return [*loss_lines(consent.planned), *counts, *site.notes, *notes]
+            return [f"this home lacks keys of environment {name}: it gets them from the file"]
+        return []
 
     async def restore(
         self, point: RestorePoint, printer: Printer, accepted: Collection[str] = (), *, roll_back: bool = False
@@ -123,7 +132,7 @@ class Restores:
         outcome = await self.restore_from(source, printer, accepted, roll_back=roll_back, onto_draft=point.onto_draft)
         if outcome.good and source.backup and source.backup.label:
             # The restored records were written before this backup was verified, so record that again.
-            record_verified(self._store, source.backup.label)
+            record_verified(self._store, source.backup.label, contents_of(source.backup))
         return outcome
 
     async def restore_from(
@@ -166,7 +175,7 @@ class Restores:
             parse_stored(former_document(context.declared, targets), context.name)
         await preflight(rolled_back(context, targets) if roll_back else context)
         losses = [loss for target in targets for loss in await restore_losses(context.clusters[target.cluster], target)]
-        losses += await volume_losses(context, source)
+        losses += [*await volume_losses(context, source), *await empty_volume_losses(context, source, targets)]
         return targets, await self._consent(context.name, losses, accepted)
 
     async def _roll_back(

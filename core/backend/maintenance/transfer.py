@@ -7,20 +7,21 @@ import shlex
 from collections.abc import Sequence
 from contextlib import AbstractContextManager, nullcontext
 
-from core.api.home.backups import BackupFile, BackupLabel
+from core.api.home.backups import BackupFile, BackupLabel, WrittenBackup
 from core.api.home.prompts import Passphrase
 from core.backend.records import Records
 from core.engine.lock import hold_lock
 from core.engine.step import Report
+from core.environment.backups.contents import choose_contents
+from core.environment.backups.coverage import record_contents
 from core.environment.backups.exporting import describe_file, export_to
 from core.environment.backups.freshness import record_verified
 from core.environment.backups.importing import UnlockedExport, verify_checksum
-from core.environment.backups.listing import ListedBackup, list_backups
+from core.environment.backups.listing import ONLY_KEYS, ListedBackup, list_backups
 from core.environment.backups.scheduled.requesting import request_backup
 from core.environment.backups.snapshots import take_snapshots
 from core.environment.backups.verification import verify_backup
 from core.environment.backups.volume_index import saved_volumes
-from core.environment.backups.volumes.saving import find_volumes
 from core.environment.backups.writing import SAVING_VOLUMES, write_backup
 from core.environment.costs.witness import Interlude
 from core.environment.machine_ownership import claim_machines, refuse_foreign_machines
@@ -49,8 +50,8 @@ class Transfer:
 
     async def backup(
         self, target: str, file: Location, passphrase: Passphrase, report: Report, *, with_volumes: bool = False
-    ) -> str:
-        """Write "ENVIRONMENT[/COMPONENT]" with its keys and new snapshots to a new file; returns a sentence."""
+    ) -> WrittenBackup:
+        """Write "ENVIRONMENT[/COMPONENT]" with its keys and new snapshots to a new file."""
         environment, component = self._parts_of(target)
         require_new_file(file)
         secret = await passphrase()
@@ -60,15 +61,19 @@ class Transfer:
                 self._records.context(self._records.deployed(environment)) as context,
             ):
                 await context.observe()
-                volumes = await find_volumes(context, component, report) if with_volumes else []
+                contents = await choose_contents(context, component, report, with_volumes=with_volumes)
                 snapshots = [] if component in context.hosts else await take_snapshots(context, component, report)
                 interlude = Interlude(context, report)
-                async with interlude.during(SAVING_VOLUMES, mends=False) if volumes else nullcontext():
-                    await write_backup(context, file, secret, snapshots, volumes=volumes, report=report)
+                async with interlude.during(SAVING_VOLUMES, mends=False) if contents.saved else nullcontext():
+                    label = await write_backup(context, file, secret, snapshots, contents=contents, report=report)
+                record_contents(self._store, environment, contents, label.time)
             entry.text = describe_file(environment, file)
             if interlude.verdict.trouble:
                 raise Trouble(f"{entry.text}, but {interlude.verdict.trouble}")
-        return entry.text
+            if not label.is_restorable:
+                report(f"{file}: {ONLY_KEYS}", "warning")
+                entry.errors.append(ONLY_KEYS)
+        return WrittenBackup(entry.text, label.omitted or (), tuple(interlude.verdict.costs))
 
     async def request_backup(self, target: str, report: Report) -> str:
         """Have the machines of "ENVIRONMENT[/COMPONENT]" write a backup to the document's bucket; returns its name."""
@@ -120,8 +125,9 @@ class Transfer:
         if backups and passphrase is not None:
             secret = await passphrase()
             backups = [await asyncio.to_thread(verify_backup, backup, secret) for backup in backups]
-            for label in (backup.label for backup in backups if backup.label and not backup.problem):
-                record_verified(self._store, label)
+            for backup in backups:
+                if backup.label and not backup.problem:
+                    record_verified(self._store, backup.label, backup.contents)
         return [backup_file(backup) for backup in backups]
 
     async def _claim(self, name: str, report: Report) -> None:
@@ -141,5 +147,9 @@ class Transfer:
 def backup_file(backup: ListedBackup) -> BackupFile:
     """Convert a listed backup to the interface's `BackupFile`."""
     stored = backup.label
-    label = BackupLabel(stored.environment, stored.time, stored.clusters, stored.volumes) if stored else None
+    label = (
+        BackupLabel(stored.environment, stored.time, stored.clusters, stored.volumes, stored.omitted)
+        if stored
+        else None
+    )
     return BackupFile(backup.path, backup.size, backup.format, label, backup.problem)

@@ -69,10 +69,10 @@ async def _request_backup(backend: BackendApi, environment: str, order: Order, p
 async def _backup(backend: BackendApi, environment: str, order: Order, printer: Printer) -> Outcome:
     passphrase = known_passphrase(order.passphrase.decode())
     target = f"{environment}/{order.target}".rstrip("/")
-    message = await backend.transfer.backup(
+    written = await backend.transfer.backup(
         target, location(order.file), passphrase, _report_to(printer), with_volumes=order.volumes
     )
-    return Outcome("succeeded", message)
+    return Outcome("succeeded", written.message, costs=written.costs)
 
 
 async def _export(backend: BackendApi, environment: str, order: Order, printer: Printer) -> Outcome:

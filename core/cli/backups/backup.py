@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import asdict
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -17,12 +18,22 @@ from core.cli.arguments import (
 from core.cli.backups.locations import LocationType
 from core.cli.backups.passphrase import passphrase_option, read_passphrase
 from core.cli.output import print_progress
+from core.cli.prompts import at_terminal
 from core.cli.running import json_option, print_result, run
 
 if TYPE_CHECKING:
     from core.api.local.files import Location
 
-volumes_option = click.option("--volumes", is_flag=True, help="Also save the data of local claims and Docker volumes.")
+volumes_option = click.option(
+    "--volumes/--no-volumes",
+    default=None,
+    help="Save the data of claims, Docker volumes and host paths. On a terminal, that is the default.",
+)
+
+
+def wants_volumes(choice: bool | None, *, as_json: bool) -> bool:
+    """A script has to ask for volumes, since they may need much space, and pause its applications."""
+    return at_terminal() and not as_json if choice is None else choice
 
 
 @click.command()
@@ -31,21 +42,27 @@ volumes_option = click.option("--volumes", is_flag=True, help="Also save the dat
 @volumes_option
 @passphrase_option
 @json_option
-def backup(target: str, file: Location | None, volumes: bool, passphrase_file: Path | None, as_json: bool) -> None:
+def backup(
+    target: str, file: Location | None, volumes: bool | None, passphrase_file: Path | None, as_json: bool
+) -> None:
     """Save an environment with its keys and the state of its clusters to a new FILE, encrypted with a passphrase.
 
     Without a FILE, the machines write a backup to the bucket of the document's `backups` now, with all volumes.
     """
     if file is None:
-        if passphrase_file:
-            raise click.UsageError("--passphrase-file needs a FILE; the document says how the machines save")
+        if passphrase_file or volumes is False:
+            raise click.UsageError(
+                "--passphrase-file and --no-volumes need a FILE; the document says how the machines save"
+            )
         _request(target, as_json=as_json)
         return
     passphrase = partial(read_passphrase, passphrase_file, new=True)
-    message = run(
+    volumes = wants_volumes(volumes, as_json=as_json)
+    written = run(
         lambda backend: backend.transfer.backup(target, file, passphrase, print_progress, with_volumes=volumes)
     )
-    print_result(message, as_json=as_json, environment=target.partition("/")[0], file=str(file))
+    fields = {"file": str(file), "omitted": written.omitted, "costs": [*map(asdict, written.costs)]}
+    print_result(written.message, as_json=as_json, environment=target.partition("/")[0], **fields)
 
 
 def _request(target: str, *, as_json: bool) -> None:

@@ -21,7 +21,8 @@ if TYPE_CHECKING:
     from core.api.home.backups import BackupFile
     from core.api.local.files import Location
 
-_HEADER = ("FILE", "ENVIRONMENT", "WRITTEN", "SIZE", "CLUSTERS", "VOLUMES", "STATE")
+_HEADER = ("FILE", "ENVIRONMENT", "WRITTEN", "SIZE", "CLUSTERS", "VOLUMES", "STATE", "LACKS")
+_MOST_NAMES = 3
 
 
 @click.command()
@@ -74,7 +75,7 @@ def backups(
 def _row(backup: BackupFile, verify: bool) -> tuple[str, ...]:
     size, state = f"{backup.size / 1e6:.1f} MB", "failed" if backup.problem else "verified" if verify else "unverified"
     if (label := backup.label) is None:
-        return str(backup.path), "?", "?", size, "?", "?", state
+        return str(backup.path), "?", "?", size, "?", "?", state, "?"
     timestamp = time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(label.time))
     return (
         str(backup.path),
@@ -84,7 +85,15 @@ def _row(backup: BackupFile, verify: bool) -> tuple[str, ...]:
         ",".join(label.clusters) or "-",
         str(label.volumes),
         state,
+        _lacks(label.omitted),
     )
+
+
+def _lacks(names: Sequence[str] | None) -> str:
+    if names is None:
+        return "?"
+    more = f" and {len(names) - _MOST_NAMES} more" if names[_MOST_NAMES:] else ""
+    return ", ".join(names[:_MOST_NAMES]) + more or "-"
 
 
 def _as_json(backup: BackupFile, verify: bool) -> dict[str, Any]:
@@ -97,6 +106,7 @@ def _as_json(backup: BackupFile, verify: bool) -> dict[str, Any]:
         "time": label and label.time,
         "clusters": label and label.clusters,
         "volumes": label and label.volumes,
+        "omitted": label and label.omitted,
         "verified": verify and not backup.problem,
         "problem": backup.problem,
     }

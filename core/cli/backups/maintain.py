@@ -11,7 +11,7 @@ from core.api.home.maintenance import Destination, Retention
 from core.cli.arguments import (
     environment_argument,
 )
-from core.cli.backups.backup import volumes_option
+from core.cli.backups.backup import volumes_option, wants_volumes
 from core.cli.backups.locations import LocationType
 from core.cli.backups.passphrase import passphrase_option, read_passphrase
 from core.cli.running import run_foreground, run_options
@@ -42,7 +42,7 @@ def maintain(
     keep: int,
     days: int,
     to: Location | None,
-    volumes: bool,
+    volumes: bool | None,
     passphrase_file: Path | None,
     as_json: bool,
 ) -> None:
@@ -56,7 +56,8 @@ def maintain(
     async def work(backend: BackendApi, out: Printer) -> Outcome:
         destination = None
         if to is not None:
-            destination = Destination(to, await read_passphrase(passphrase_file, new=True, interactive=False), volumes)
+            passphrase = await read_passphrase(passphrase_file, new=True, interactive=False)
+            destination = Destination(to, passphrase, wants_volumes(volumes, as_json=as_json))
         return await backend.maintenance.maintain(environment, out, Retention(keep, days), destination)
 
     run_foreground(work, as_json=as_json)

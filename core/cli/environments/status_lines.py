@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
+from core.api.data_ages import age_of_copy, data_title
 from core.api.health import impact_text
 from core.api.status import NOTICES, ComponentStatus, ConditionStatus, EnvironmentStatus, InstanceStatus, UsageStatus
 from core.cli.output import columns
@@ -22,7 +23,7 @@ def status_lines(status: EnvironmentStatus) -> list[str]:
     lines = [f"{status.environment}  {health_text(status)}", f"  status: {', '.join(filter(None, marks))}"]
     lines += [f"  {line}" for line in _conditions(status.conditions)]
     for component in status.components:
-        lines += _component(component)
+        lines += _component(component, status.taken)
     return lines
 
 
@@ -38,7 +39,7 @@ def _conditions(conditions: Sequence[ConditionStatus]) -> Iterator[str]:
         yield f"{glyph} {condition.type:<{width}} {condition.status:<8} {condition.message}"
 
 
-def _component(component: ComponentStatus) -> list[str]:
+def _component(component: ComponentStatus, now: float) -> list[str]:
     lines = [f"  {component.name}  {component.kind}  {component.version}".rstrip()]
     lines += [f"    {line}" for line in _conditions(component.conditions)]
     otherwise = "not ready" if component.seen is None else "unknown"
@@ -49,7 +50,8 @@ def _component(component: ComponentStatus) -> list[str]:
     ]
     replicas = [[i.name, i.status, i.node, _restarts(i)] for i in component.instances]
     impacts = [[node.name, impact_text(node.impact)] for node in component.nodes if node.impact]
-    sections = {"nodes": nodes, "etcd": members, "if a machine dies": impacts, "replicas": replicas}
+    data = [[f"{'●' if each.saved else '▲'} {data_title(each)}", age_of_copy(each, now)] for each in component.data]
+    sections = {"nodes": nodes, "etcd": members, "if a machine dies": impacts, "data": data, "replicas": replicas}
     for title, rows in sections.items():
         lines += [f"    {title}", *(f"      {line}" for line in columns(rows))] if rows else []
     return lines

@@ -101,7 +101,10 @@ def _announcing(step: Step, advice: Advice) -> Step:
 
 
 async def _only_machine(node: Node) -> list[str]:
-    return [f"{node.name} is the only machine: its reboot interrupts everything, and only a backup survives its loss"]
+    return [
+        f"{node.name} is the only machine: its reboot interrupts everything, and only a backup survives its loss; "
+        "`gondolier status` names the data that none has"
+    ]
 
 
 def _outgrows_one_machine(context: ClusterContext) -> bool:

@@ -9,6 +9,7 @@ from core.cluster.context import ClusterContext
 from core.cluster.spec.layout import Node
 from core.cluster.volumes import moving
 from core.cluster.volumes.copies import Survey, survey_volumes
+from core.cluster.volumes.host_paths import announcing, losses_with
 from core.cluster.volumes.local import ROOTS, LocalVolume
 from core.cluster.waiting import api_problem
 from core.engine.step import Change, Loss, Report, Step
@@ -23,7 +24,8 @@ def evacuation_step(
     """Move a machine's volumes; those of a dead one are lost. `also_replaced` machines receive none."""
     evacuation, title = Evacuation(context, node, also_replaced, evict), f"move the volumes of {node.name}"
     step = context.step(Phase.MOVE_VOLUMES, title, evacuation.probe, evacuation.apply, node=node)
-    return replace(step, deadline=TREE_TIMEOUT, losses=evacuation.losses, removes=True)
+    step = replace(step, deadline=TREE_TIMEOUT, losses=evacuation.losses, removes=True)
+    return announcing(step, lambda: losses_with(context, [node]))
 
 
 @dataclass(slots=True)

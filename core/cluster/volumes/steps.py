@@ -13,6 +13,7 @@ from core.cluster.context import ClusterContext
 from core.cluster.spec.layout import Node
 from core.cluster.volumes import moving
 from core.cluster.volumes.copies import Survey, survey_volumes
+from core.cluster.volumes.host_paths import announcing, host_data_paths, losses_with
 from core.cluster.volumes.local import PARKED, LocalVolume, local_volumes
 from core.cluster.volumes.placement import read_placement
 from core.engine.step import Change, Loss, Report, Step
@@ -42,7 +43,9 @@ class VolumeSteps:
     def __init__(self, context: ClusterContext, deployment: DeploymentFacts) -> None:
         self._context, lost = context, _ReplaceLost(context, deployment)
         self.bind = self._step(Phase.BIND_VOLUMES, "bind volumes to their data", _Rebind(context, deployment))
-        self.lose = replace(self._step(Phase.LOST_VOLUMES, "replace lost volumes", lost), losses=lost.losses)
+        lose = replace(self._step(Phase.LOST_VOLUMES, "replace lost volumes", lost), losses=lost.losses)
+        # A restore names the host paths that its backup lacks.
+        self.lose = lose if deployment.restoring else announcing(lose, lost.host_path_losses)
         self.unpark = self._step(Phase.UNPARK_VOLUMES, "move parked volumes", _Unpark(context))
         self.guarding = lost.guarding
 
@@ -106,6 +109,20 @@ class _ReplaceLost:
     async def losses(self) -> Sequence[Loss]:
         lost = await self._lost(await survey_volumes(self.context))
         return [volume.loss(self.context.name, "is gone") for volume in lost]
+
+    async def host_path_losses(self) -> Sequence[Loss]:
+        """Those of the nodes that Kubernetes knows, but whose machines are missing or new."""
+        context = self.context
+        if not (context.api_exists and await host_data_paths(context)):
+            return []
+        known = {live["metadata"]["name"] for live in await (await context.api()).list("/api/v1/nodes", dict)}
+        nodes = [node for node in context.blueprint.layout.nodes if node.name in known - {*self.deployment.replaced}]
+        return await losses_with(context, [node for node in nodes if await self._is_missing(node)], are_new=True)
+
+    async def _is_missing(self, node: Node) -> bool:
+        if node.name not in self.context.machines:
+            return True
+        return self.context.exists(node) and self.context.is_reachable(node) and not await self._has_kubelet(node)
 
     async def apply(self, changes: Sequence[Change], report: Report) -> None:
         survey, announced = await survey_volumes(self.context), {change.subject for change in changes}

@@ -19,7 +19,7 @@ from core.environment.backups.named_secrets import named_secrets
 from core.providers.state_files import assignments_file
 from core.store.buckets.path import Location
 from core.store.documents import is_simulated
-from core.store.export_file import FORMAT, Label, new_archive
+from core.store.export_file import PLAIN_FORMAT, Label, new_archive
 from core.store.home import home_identity
 from core.store.keys import keys_directory
 from core.store.store import Store
@@ -47,17 +47,29 @@ def export_to(store: Store, environment: str, file: Location, passphrase: str, s
         lock.release()
 
 
+def new_label(store: Store, environment: str, snapshots: Sequence[Path]) -> Label:
+    """The label of a file that is written now, and has no volumes."""
+    return Label(
+        environment, store.environments.require(environment).id, time.time(), tuple(map(cluster_of, snapshots))
+    )
+
+
 @contextmanager
 def export_archive(
-    store: Store, environment: str, file: Location, passphrase: str, snapshots: Sequence[Path], *, volumes: int = 0
+    store: Store,
+    environment: str,
+    file: Location,
+    passphrase: str,
+    snapshots: Sequence[Path],
+    *,
+    label: Label | None = None,
 ) -> Iterator[ZipFile]:
-    """Write the environment, whose lock the caller holds; the block adds that many `volumes` to the archive.
+    """Write the environment, whose lock the caller holds; the block adds the volumes of a `label` to the archive.
 
     Raises:
         Trouble: the file cannot be written; nothing is left of it.
     """
-    clusters = tuple(map(cluster_of, snapshots))
-    label = Label(environment, store.environments.require(environment).id, time.time(), clusters, volumes)
+    label = label or new_label(store, environment, snapshots)
     with new_archive(file.absolute(), label, passphrase) as archive:
         for name, content in _members(store, environment):
             archive.writestr(name, content)
@@ -97,7 +109,7 @@ def _keys(store: Store, environment: str) -> dict[str, bytes]:
 
 def _manifest(store: Store, environment: str) -> dict[str, Any]:
     return {
-        "format": FORMAT,
+        "format": PLAIN_FORMAT,
         "gondolier": version("gondolier"),
         "environment": environment,
         "home": home_identity(store.home),

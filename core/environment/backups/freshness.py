@@ -5,6 +5,8 @@ from __future__ import annotations
 import time
 
 from core.api.status import ConditionStatus
+from core.environment.backups.coverage import record_contents
+from core.environment.backups.volume_index import Contents
 from core.store.export_file import Label
 from core.store.store import Store
 from core.support.periods import age_text
@@ -21,17 +23,25 @@ def last_verified(store: Store, environment: str) -> float:
     return float(store.values.get(environment, "", _VERIFIED, 0.0))
 
 
-def record_verified(store: Store, label: Label) -> None:
-    """Record that a file has passed verification, if it is a backup of an environment of this home."""
+def record_verified(store: Store, label: Label, contents: Contents | None = None) -> None:
+    """Record that a file has passed verification, if it can restore an environment of this home."""
     record = store.environments.get(label.environment)
-    is_backup = bool(label.clusters or label.volumes)
-    if is_backup and record and record.id == label.id and label.time > last_verified(store, record.name):
+    if not (label.is_restorable and record and record.id == label.id):
+        return
+    if contents is not None:
+        record_contents(store, record.name, contents, label.time)
+    if label.time > last_verified(store, record.name):
         store.values.set(record.name, "", _VERIFIED, label.time)
 
 
-def record_scheduled(store: Store, environment: str, written: float) -> None:
-    """Record that a scheduled backup has passed verification. It counts even if it contains only keys."""
-    store.values.set(environment, "", _VERIFIED, written)
+def record_scheduled(store: Store, label: Label, contents: Contents) -> None:
+    """Record that a scheduled backup has passed verification; it is the newest, whatever the clock said before.
+
+    For the environment's age, it counts only with a snapshot of each cluster.
+    """
+    record_contents(store, label.environment, contents, label.time)
+    if not label.missing:
+        store.values.set(label.environment, "", _VERIFIED, label.time)
 
 
 def record_schedule(store: Store, environment: str, *, writes_backups: bool) -> None:

@@ -6,22 +6,28 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
+from core.environment.backups.volume_index import Contents
 from core.store.buckets.path import Location, files_in, is_directory, size_of
 from core.store.export_file import Label, is_export, read_header
 from core.support.errors import Refusal, Trouble
 
 SUFFIX = ".backup"
+ONLY_KEYS = "it cannot be restored: it has only keys and records, no snapshot of etcd and no volume"
 
 
 @dataclass(frozen=True, slots=True)
 class ListedBackup:
-    """A file; `problem` is empty if none was found. One of format 1 has no label, an unreadable one no format."""
+    """A file; `problem` is empty if none was found. One of format 1 has no label, an unreadable one no format.
+
+    Its `contents` are known once it is verified.
+    """
 
     path: Location
     size: int = 0
     format: int | None = None
     label: Label | None = None
     problem: str = ""
+    contents: Contents | None = None
 
 
 def list_backups(locations: Iterable[Location]) -> list[ListedBackup]:
@@ -59,7 +65,8 @@ def describe_backup(path: Location) -> ListedBackup:
     """Describe a backup file from its header."""
     try:
         export = read_header(path)
-        return ListedBackup(path, size_of(path), export.format, export.label)
+        is_useless = export.label and export.label.missing and not export.label.is_restorable
+        return ListedBackup(path, size_of(path), export.format, export.label, ONLY_KEYS if is_useless else "")
     except Refusal as refusal:
         return ListedBackup(path, size_of(path), problem=refusal.what)
     except OSError as error:

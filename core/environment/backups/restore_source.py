@@ -95,9 +95,9 @@ def _only_owner(store: Store, snapshot: Location) -> str:
 
 
 def backup_source(backup: UnlockedExport, *, with_volumes: bool = True) -> RestoreSource:
-    """What an unlocked backup restores. Raises `Refusal` if it has neither a snapshot nor a volume."""
+    """What an unlocked backup restores. Raises `Refusal` if it has no volume, and lacks the snapshots it needs."""
     volumes = saved_volumes(backup) if with_volumes else []
-    if not (backup.snapshots or volumes):
+    if not (backup.snapshots or volumes or (backup.label and backup.label.missing == ())):
         fix = "`gondolier import` brings its environment here; `gondolier backup` writes files with snapshots"
         raise Refusal("the file has no snapshot of etcd", fix=fix)
     return RestoreSource(backup.environment, sorted(backup.snapshots), backup, volumes=volumes)
@@ -142,10 +142,13 @@ def is_recreated(store: Store, source: RestoreSource) -> bool:
 
 
 @contextmanager
-def provisional_import(store: Store, source: RestoreSource, clusters: Collection[str]) -> Iterator[None]:
+def provisional_import(
+    store: Store, source: RestoreSource, clusters: Collection[str], *, keep: bool = True
+) -> Iterator[None]:
     """Import what only the backup has, the environment or lost keys; nothing is overwritten.
 
-    Without these files, the machines could not be checked. They are removed if the block raises before recording a run.
+    Without these files, the machines could not be checked. They are removed if the block raises before recording a run,
+    and always without `keep`.
     """
     name, undo = source.environment, ExitStack()
     if source.backup is not None and is_recreated(store, source):
@@ -164,6 +167,8 @@ def provisional_import(store: Store, source: RestoreSource, clusters: Collection
         if store.deployments.latest(name) == latest:
             undo.close()
         raise
+    if not keep:
+        undo.close()
 
 
 def _write_locked(store: Store, environment: str, files: dict[Path, bytes], undo: ExitStack) -> None:

@@ -30,15 +30,26 @@ def scheduled_backups(directory: Location, environment: str, identity: str) -> d
 
 
 def expired_backups(labels: Sequence[Label], clusters: Collection[str], *, count: int, days: float) -> list[Label]:
-    """The backups beyond the first `count`, and those more than `days` older than the first, which is the latest.
+    """The backups that `count` later ones replace, and those more than `days` older than the first, the latest.
 
     The latest backup with volumes stays, and so does the latest one of each of the `clusters`.
     """
     needed = [labels[0], next((label for label in labels if label.volumes), None)]
     needed += [next((label for label in labels if cluster in label.clusters), None) for cluster in clusters]
     oldest = labels[0].time - days * _DAY
+
+    def is_replaced(position: int) -> bool:
+        return sum(_replaces(later, labels[position], clusters) for later in labels[:position]) >= count
+
     return [
         label
         for position, label in enumerate(labels)
-        if (position >= count or label.time < oldest) and label not in needed
+        if (label.time < oldest or is_replaced(position)) and label not in needed
     ]
+
+
+def _replaces(later: Label, earlier: Label, clusters: Collection[str]) -> bool:
+    """Whether a backup has all that an earlier one has: snapshots of the clusters that still exist, and volumes."""
+    has_clusters = all(name in later.clusters for name in earlier.clusters if name in clusters)
+    has_volumes = bool(later.volumes) or not earlier.volumes
+    return has_clusters and has_volumes and (later.is_restorable or not earlier.is_restorable)

@@ -15,8 +15,9 @@ from core.cluster.etcd.snapshots import cluster_of, is_intact
 from core.cluster.spec.keyring import keys_in
 from core.environment.backups.exporting import ROWS, SNAPSHOTS
 from core.environment.backups.importing import UnlockedExport, verify_checksum
-from core.environment.backups.listing import ListedBackup
-from core.environment.backups.volume_index import Volume, saved_volumes
+from core.environment.backups.listing import ONLY_KEYS, ListedBackup
+from core.environment.backups.retention import is_scheduled
+from core.environment.backups.volume_index import Volume, contents_of, saved_volumes
 from core.store.transfer import read_rows
 from core.support.errors import Trouble
 
@@ -27,8 +28,12 @@ def verify_backup(listed: ListedBackup, passphrase: str) -> ListedBackup:
     """The file with the problems that decrypting and reading all of it shows; nothing is written."""
     if listed.problem:
         return listed
+    # Only its name tells such a backup of 0.4.0 from an export.
+    if listed.label and not listed.label.is_restorable and is_scheduled(listed.label.environment, listed.path.name):
+        return replace(listed, problem=ONLY_KEYS)
     try:
-        return replace(listed, problem="; ".join(_problems(UnlockedExport(verify_checksum(listed.path), passphrase))))
+        backup = UnlockedExport(verify_checksum(listed.path), passphrase)
+        return replace(listed, problem="; ".join(_problems(backup)), contents=contents_of(backup))
     except Trouble as trouble:
         return replace(listed, problem=trouble.what)
     except (OSError, BadZipFile, zlib.error, sqlite3.Error) as error:

@@ -6,10 +6,15 @@ import json
 from dataclasses import dataclass
 from typing import Literal
 
+import msgspec
+
 from core.environment.backups.importing import UnlockedExport
 
 VOLUMES = "volumes.json"
 """The member with the index; only a backup with volumes has it."""
+
+CONTENTS = "contents.json"
+"""The member that says what data there was; exports and the backups of 0.4.0 lack it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,6 +45,11 @@ class Volume:
         return f"{self.kind.replace('-', ' ')} {self.path}"
 
     @property
+    def own_title(self) -> str:
+        """Its title within its component."""
+        return f"{self.kind.replace('-', ' ')} {self.directory if self.kind == 'host-path' else self.name}"
+
+    @property
     def loss_kind(self) -> Literal["claim", "volume"]:
         return "claim" if self.kind == "claim" else "volume"
 
@@ -57,6 +67,39 @@ class Volume:
         """A hidden directory beside its own, or for "incoming" beside `unpacked_as`, and so on the same file system."""
         parent, _, name = (self.unpacked_as if ending == "incoming" else self.directory).rpartition("/")
         return f"{parent}/.{name}.{ending}"
+
+
+@dataclass(frozen=True, slots=True)
+class Data:
+    """A volume, and the `obstacle` that keeps it out of every backup, if there is one.
+
+    A claim has a `uid`, and the time when it was `created`. Its directory `is_mounted` by the kubelet if its volume
+    has the type `local`.
+    """
+
+    volume: Volume
+    obstacle: str = ""
+    uid: str = ""
+    created: float = 0
+    is_mounted: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Contents:
+    """The data that these clusters and Docker hosts had when a backup was written, inside and outside of it."""
+
+    components: list[str]
+    saved: list[Data]
+    omitted: list[Data]
+
+    @property
+    def data(self) -> list[Data]:
+        return [*self.saved, *self.omitted]
+
+
+def contents_of(backup: UnlockedExport) -> Contents | None:
+    """What a backup says of its data, if anything."""
+    return msgspec.json.decode(backup.read(CONTENTS), type=Contents) if CONTENTS in backup.members else None
 
 
 def host_path_volume(component: str, machine: str, directory: str, *, on_docker_host: bool) -> Volume:

@@ -4,23 +4,29 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
+import msgspec
+
 from core.api.home.maintenance import Destination, Retention
 from core.engine.step import Report
-from core.environment.backups.exporting import export_archive
+from core.environment.backups.contents import choose_contents
+from core.environment.backups.coverage import forget_backups
+from core.environment.backups.exporting import export_archive, new_label
 from core.environment.backups.freshness import record_scheduled
 from core.environment.backups.listing import describe_backup
 from core.environment.backups.named_secrets import lacking
 from core.environment.backups.retention import expired_backups, is_scheduled, scheduled_backup_name, scheduled_backups
 from core.environment.backups.verification import verify_backup
-from core.environment.backups.volume_index import Volume
-from core.environment.backups.volumes.saving import find_volumes, save_volumes
+from core.environment.backups.volume_index import CONTENTS, Contents
+from core.environment.backups.volumes.saving import save_volumes
 from core.environment.context import EnvironmentContext
 from core.store.buckets.path import BucketPath, Location
-from core.store.export_file import Label
+from core.store.export_file import FORMAT, PLAIN_FORMAT, Label
 from core.support.errors import Trouble
+from core.support.spelling import counted
 
 SAVING_VOLUMES = "the volumes were saved"
 """What a backup does while applications are frozen, in words that follow "while"."""
@@ -32,14 +38,29 @@ async def write_backup(
     passphrase: str,
     snapshots: Sequence[Path],
     *,
-    volumes: Sequence[Volume],
+    contents: Contents,
     report: Report,
-) -> None:
-    """Write the environment with these snapshots and volumes. After a `Trouble`, nothing is left of the file."""
-    with export_archive(context.store, context.name, file, passphrase, snapshots, volumes=len(volumes)) as archive:
-        await save_volumes(context, volumes, archive, report)
+) -> Label:
+    """Write the environment with these snapshots and this data. After a `Trouble`, nothing is left of the file."""
+    label = _label(context, snapshots, contents)
+    with export_archive(context.store, context.name, file, passphrase, snapshots, label=label) as archive:
+        await save_volumes(context, [data.volume for data in contents.saved], archive, report)
+        archive.writestr(CONTENTS, msgspec.json.encode(contents))
     for text in lacking(context.store, context.name):
         report(f"a restore on another computer also needs {text}")
+    return label
+
+
+def _label(context: EnvironmentContext, snapshots: Sequence[Path], contents: Contents) -> Label:
+    label = new_label(context.store, context.name, snapshots)
+    is_in_place = any(data.is_mounted or data.volume.kind == "host-path" for data in contents.saved)
+    return replace(
+        label,
+        volumes=len(contents.saved),
+        omitted=tuple(data.volume.path for data in contents.omitted),
+        missing=tuple(name for name in context.clusters if name not in label.clusters),
+        format=FORMAT if is_in_place else PLAIN_FORMAT,
+    )
 
 
 async def write_scheduled_backup(
@@ -54,26 +75,32 @@ async def write_scheduled_backup(
     """Write a scheduled backup, read it back, and only then delete expired ones; returns a summary.
 
     Raises:
-        Trouble: there is no new backup, or only one without the volumes that were asked for.
+        Trouble: there is no new backup, or only one that cannot be restored, or lacks the volumes that were asked for.
     """
     passphrase = destination.passphrase
     try:
-        volumes = await find_volumes(context, "", report) if destination.volumes else []
-        await write_backup(context, file, passphrase, snapshots, volumes=volumes, report=report)
+        contents = await choose_contents(context, "", report, with_volumes=destination.volumes)
+        await write_backup(context, file, passphrase, snapshots, contents=contents, report=report)
     except Trouble as trouble:
         if not destination.volumes:
             raise
         # Keys and snapshots are still saved. Nothing is deleted, or these would displace complete backups.
-        await write_backup(context, file, passphrase, snapshots, volumes=(), report=report)
+        contents = await choose_contents(context, "", report, with_volumes=False)
+        await write_backup(context, file, passphrase, snapshots, contents=contents, report=report)
         raise Trouble(f"backup {file} has no volumes: {trouble}") from trouble
     verified = await asyncio.to_thread(lambda: verify_backup(describe_backup(file), passphrase))
     if verified.problem or verified.label is None:
         raise Trouble(f"backup {file} has failed its verification: {verified.problem}")
-    record_scheduled(context.store, context.name, verified.label.time)
+    record_scheduled(context.store, verified.label, contents)
     deleted = await asyncio.to_thread(_prune, context, file, verified.label, retention)
-    saved = f", with {len(volumes)} {'volume' if len(volumes) == 1 else 'volumes'}" if destination.volumes else ""
-    older = f"; {deleted} old {'one' if deleted == 1 else 'ones'} deleted" if deleted else ""
-    return f"backup: {file}, {verified.size / 1e6:.1f} MB{saved}, verified{older}"
+    forget_backups(context.store, context.name, contents.components, {label.time for label in deleted})
+    older = f"; {len(deleted)} old {'one' if len(deleted) == 1 else 'ones'} deleted" if deleted else ""
+    return f"backup: {file}, {verified.size / 1e6:.1f} MB{_volumes_text(contents, destination)}, verified{older}"
+
+
+def _volumes_text(contents: Contents, destination: Destination) -> str:
+    saved = f", with {counted(len(contents.saved), 'volume')}" if destination.volumes else ""
+    return saved + (f", without {counted(len(contents.omitted), 'volume')}" if contents.omitted else "")
 
 
 async def scheduled_file(directory: Location, environment: str) -> Location:
@@ -86,7 +113,7 @@ async def scheduled_file(directory: Location, environment: str) -> Location:
     return file
 
 
-def _prune(context: EnvironmentContext, latest: Location, own: Label, retention: Retention) -> int:
+def _prune(context: EnvironmentContext, latest: Location, own: Label, retention: Retention) -> list[Label]:
     labels = scheduled_backups(latest.parent, context.name, own.id)
     # The new one first, whatever the clock said when the others were written.
     labels = {latest: own} | labels
@@ -96,4 +123,4 @@ def _prune(context: EnvironmentContext, latest: Location, own: Label, retention:
         path.unlink(missing_ok=True)
     if isinstance(latest, BucketPath):
         latest.parent.abort_uploads(partial(is_scheduled, context.name))
-    return len(deleted)
+    return expired

@@ -7,11 +7,14 @@ from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager, suppress
 from dataclasses import replace
 
+from core.cluster.volumes.host_paths import host_path_loss
 from core.engine.step import Change, Loss, Report, Step, component_step
+from core.environment.backups.data_listing import list_data
 from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts.volume_handover import volumes_by_new_owner
 from core.kube.client import paths
 from core.model.environment import Environment
+from core.model.host_data import declared_host_paths
 from core.model.phases import Phase
 from core.model.schema.declaration import declared_machines
 from core.store.documents import parse_stored
@@ -37,7 +40,8 @@ def removal_gate(context: EnvironmentContext, component: str) -> Step:
         passed = True
 
     async def losses() -> Sequence[Loss]:
-        return await (_host_losses if is_host else _cluster_losses)(context, component)
+        own = await (_host_losses if is_host else _cluster_losses)(context, component)
+        return [*own, *await _host_path_losses(context, component)]
 
     return replace(component_step(component, Phase.CONFIRM_REMOVAL, f"remove {subject}", probe, apply), losses=losses)
 
@@ -64,6 +68,19 @@ async def _host_losses(context: EnvironmentContext, name: str) -> list[Loss]:
     lost = (volume for volume in volumes if volume not in moving)
     parts = (Loss("volume", f"{name}/{volume}", f"volume {volume} is lost with its host") for volume in lost)
     return [Loss("host", name, text), *parts]
+
+
+async def _host_path_losses(context: EnvironmentContext, component: str) -> list[Loss]:
+    """Those that can be listed; the loss of the whole component covers the others."""
+    with suppress(Trouble, OSError, Unknown):
+        async with _as_deployed(context, component) as former:
+            listed = (
+                (await list_data(former, component)).data if declared_host_paths(former.environment, component) else ()
+            )
+        volumes = (each.volume for each in listed if each.volume.kind == "host-path")
+        fate = "stays on the inventory's machine" if context.cloud.keeps_machines else "is lost with its machine"
+        return [host_path_loss(component, volume.machine, volume.directory, fate) for volume in volumes]
+    return []
 
 
 async def _claims(context: EnvironmentContext, cluster: str) -> list[str]:

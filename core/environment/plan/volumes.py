@@ -9,7 +9,9 @@ from dataclasses import dataclass, field, replace
 
 from core.cluster.context import ETCD_STARTED, ClusterContext
 from core.cluster.etcd.restore_request import pending_restore
+from core.cluster.spec.layout import Node
 from core.cluster.volumes.evacuation import Evacuation
+from core.cluster.volumes.host_paths import host_data_paths, inspect_node
 from core.cluster.volumes.local import local_volumes
 from core.cluster.volumes.steps import DeploymentFacts, VolumeSteps
 from core.engine.step import Change, Step
@@ -85,11 +87,24 @@ async def refuse_stranded_volumes(context: EnvironmentContext) -> None:
 
 
 async def nodes_with_data(context: EnvironmentContext, cluster: str) -> set[str]:
-    """The nodes of a cluster that have local volumes; none if its API does not answer."""
+    """The nodes of a cluster that have local volumes or data in host paths; none if its API does not answer."""
     with suppress(Trouble, OSError):
         async with asyncio.timeout(_API_TIMEOUT):
             await context.find_machines()
             context.load_components()
-            if context.clusters[cluster].api_exists:
-                return {volume.node for volume in await local_volumes(await context.api(cluster)())}
+            if (own := context.clusters[cluster]).api_exists:
+                return {volume.node for volume in await local_volumes(await own.api())} | await _with_host_data(own)
     return set()
+
+
+async def _with_host_data(cluster: ClusterContext) -> set[str]:
+    """A machine that is silent for some seconds is the best one to remove, whatever it has."""
+
+    async def has_data(node: Node) -> bool:
+        with suppress(TimeoutError):
+            async with asyncio.timeout(_API_TIMEOUT / 3):
+                return any(path.dies_with_machine for path in await inspect_node(cluster, node, directories) or ())
+        return False
+
+    directories, nodes = await host_data_paths(cluster), cluster.blueprint.layout.nodes
+    return {node.name for node, has in zip(nodes, await asyncio.gather(*map(has_data, nodes)), strict=True) if has}

@@ -13,6 +13,7 @@ from core.environment.backups.scheduled.machine_status import read_statuses, sch
 from core.environment.context import EnvironmentContext
 from core.environment.kinds import KINDS
 from core.environment.kinds.probing import PROBE_TIMEOUT
+from core.environment.status.data import gather_data, with_data
 from core.environment.status.roll_call import call_roll
 from core.model.environment import Environment
 from core.model.schema.components import Component
@@ -76,7 +77,10 @@ async def _observed(context: EnvironmentContext, record: EnvironmentRecord) -> E
     from core.environment.visits.evidence import gather_evidence, with_evidence
 
     probes = asyncio.gather(*(_probe(context, component) for component in context.environment.components))
-    parts, evidence, statuses = await asyncio.gather(probes, gather_evidence(context), read_statuses(context))
+    parts, evidence, statuses, data = await asyncio.gather(
+        probes, gather_evidence(context), read_statuses(context), gather_data(context)
+    )
+    parts = [with_data(context, part, data.get(part.name, ()), statuses) for part in parts]
     declared = replace(declared, conditions=(*conditions, *schedule_conditions(context, statuses, time.time())))
     return replace(declared, components=with_evidence(parts, evidence, context.name), taken=time.time())
 

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 from pathlib import Path
 from urllib.parse import quote
 
-from core.api.home.backups import BackupFile, LastBackup, RestorePoint, Snapshot
+from core.api.home.backups import BackupFile, LastBackup, RestorePoint, Snapshot, WrittenBackup
 from core.api.home.foreground import Outcome
 from core.api.home.printer import Printer
 from core.api.home.prompts import Passphrase
@@ -55,11 +56,11 @@ class ServerFiles:
         self._client, self._tasks = client, tasks
 
     async def export(self, environment: str, file: Location, passphrase: Passphrase) -> str:
-        return await self._download(environment, file, passphrase, Reporting(), kind="export")
+        return (await self._download(environment, file, passphrase, Reporting(), kind="export")).message
 
     async def backup(
         self, target: str, file: Location, passphrase: Passphrase, report: Report, *, with_volumes: bool = False
-    ) -> str:
+    ) -> WrittenBackup:
         environment, _, component = target.rstrip("/").partition("/")
         request = {"kind": "backup", "component": component, "volumes": with_volumes}
         return await self._download(environment, file, passphrase, Reporting(report), **request)
@@ -73,14 +74,16 @@ class ServerFiles:
 
     async def _download(
         self, environment: str, file: Location, passphrase: Passphrase, printer: Printer, **request: object
-    ) -> str:
+    ) -> WrittenBackup:
         from core.environment.backups.exporting import describe_file
+        from core.store.export_file import read_header
 
         await self._client.get(path_of(environment), dict)
         require_new_file(file)
         body = {**request, "passphrase": await passphrase()}
-        await self._tasks.download(path_of(environment, "exports"), body, file, printer)
-        return describe_file(environment, file)
+        task = await self._tasks.download(path_of(environment, "exports"), body, file, printer)
+        label = (await asyncio.to_thread(read_header, file)).label
+        return WrittenBackup(describe_file(environment, file), label.omitted if label else None, task.costs)
 
     async def backups(self, place: Location, *, verify: bool) -> list[BackupFile]:
         """The backups at "server:ENVIRONMENT[/NAME]"; without an environment, those of the server itself."""

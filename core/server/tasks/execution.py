@@ -145,8 +145,9 @@ class Execution:
 
     async def _backup(self) -> Outcome:
         target, backup = f"{self._name}/{self._order.target}".rstrip("/"), self._backend.transfer.backup
-        await backup(target, self._output(), self._passphrase, self._printer.report, with_volumes=self._order.volumes)
-        return self._written()
+        file, report = self._output(), self._printer.report
+        written = await backup(target, file, self._passphrase, report, with_volumes=self._order.volumes)
+        return dataclasses.replace(self._written(), costs=written.costs)
 
     async def _request_backup(self) -> Outcome:
         target = f"{self._name}/{self._order.target}".rstrip("/")

@@ -56,7 +56,7 @@ def verify_stored(service: Service, record: EnvironmentRecord, name: str) -> str
     """Verify a backup, and return its problem or ""."""
     verified = verify_backup(find_backup(service, record, name), _passphrase(service))
     if verified.label and not verified.problem:
-        record_verified(service.store, verified.label)
+        record_verified(service.store, verified.label, verified.contents)
     return verified.problem
 
 

@@ -244,10 +244,10 @@ class Engine:
                 if not mount.get("Source"):
                     container.volumes[str(mount["Target"])] = volume.name
         for source, _, _ in (bind.partition(":") for bind in container.host.get("Binds") or ()):
-            if source.startswith("/"):
-                self.machine.files.mkdir(source)
-            else:
+            if not source.startswith("/"):
                 self.create_volume(source, {})
+            elif not self.machine.files.exists(source):
+                self.machine.files.mkdir(source)
 
     def _oldest_first(self) -> list[Container]:
         return sorted(self.containers.values(), key=lambda container: container.created)
@@ -272,10 +272,14 @@ def volumes_of(container: Container) -> dict[str, str]:
 
 
 def mounts_of(container: Container) -> list[Mount]:
-    """The directories behind a container's volumes."""
+    """The directories behind a container's volumes and binds."""
     read_only = {mount["Target"] for mount in container.host.get("Mounts") or () if mount.get("ReadOnly")}
     volumes = volumes_of(container).items()
-    return [Mount(target, volume_directory(name), target in read_only) for target, name in volumes]
+    binds = (f"{bind}:".split(":") for bind in container.host.get("Binds") or () if bind.startswith("/"))
+    return [
+        *(Mount(target, volume_directory(name), target in read_only) for target, name in volumes),
+        *(Mount(target, source, mode == "ro") for source, target, mode, *_ in binds),
+    ]
 
 
 def _endpoints(container: Container) -> dict[str, Endpoint]:

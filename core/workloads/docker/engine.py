@@ -50,7 +50,8 @@ class Container:
     """A container as listed by the engine.
 
     `address` is its address on Gondolier's network, empty if it has none. `just_started` containers have run for
-    less than three seconds. `volumes` are the names of its volumes.
+    less than three seconds. `volumes` are the names of its volumes,
+    and `host_paths` the directories of the machine that it mounts, each with whether it may write there.
     """
 
     id: str
@@ -63,6 +64,7 @@ class Container:
     created: float = 0.0
     just_started: bool = False
     volumes: frozenset[str] = frozenset()
+    host_paths: tuple[tuple[str, bool], ...] = ()
 
     @property
     def running(self) -> bool:
@@ -112,11 +114,14 @@ class Engine:
         containers = (_parse_container(row) for row in rows)
         return [container for container in containers if labels.belongs_to(environment, container.labels)]
 
+    async def all_running(self) -> list[Container]:
+        """The running containers, including foreign ones."""
+        with self.translated_errors("listing containers"):
+            return [_parse_container(row) for row in await self.docker.containers.list()]
+
     async def running_containers(self, volume: str = "") -> dict[str, str]:
         """The names of all running containers, or of those with a volume, including foreign ones, by id."""
-        with self.translated_errors("listing containers"):
-            rows = await self.docker.containers.list()
-        running = (_parse_container(row) for row in rows)
+        running = await self.all_running()
         return {container.id: container.name for container in running if not volume or volume in container.volumes}
 
     async def find_container(self, name: str) -> Mapping[str, Any] | None:
@@ -337,6 +342,7 @@ async def _read_up_to(content: StreamReader, count: int) -> bytes:
 def _parse_container(listing: DockerContainer) -> Container:
     row = {key: listing[key] for key in _LISTED_FIELDS if key in listing}
     network = row.get("NetworkSettings", {}).get("Networks", {}).get(labels.NETWORK) or {}
+    mounts = row.get("Mounts") or ()
     configured = (network.get("IPAMConfig") or {}).get("IPv4Address", "")
     return Container(
         id=row["Id"],
@@ -348,7 +354,8 @@ def _parse_container(listing: DockerContainer) -> Container:
         created=float(row.get("Created", 0)),
         health=_health(row.get("Status", "")),
         just_started=_JUST_STARTED.match(row.get("Status", "")) is not None,
-        volumes=frozenset(mount["Name"] for mount in row.get("Mounts") or () if mount.get("Type") == "volume"),
+        volumes=frozenset(mount["Name"] for mount in mounts if mount.get("Type") == "volume"),
+        host_paths=tuple((mount["Source"], mount["RW"]) for mount in mounts if mount.get("Type") == "bind"),
     )
 
 

@@ -12,9 +12,9 @@ import pytest
 from click.testing import CliRunner
 
 from core.cli.main import main
+from core.environment.backups.contents import choose_contents
 from core.environment.backups.volumes import restore_steps
 from core.environment.backups.volumes.consumers import consumers_of
-from core.environment.backups.volumes.saving import find_volumes
 from core.kube.client import paths
 from core.simulator.client import Client
 from core.store import sealed
@@ -95,9 +95,8 @@ async def test_writers_are_found_and_a_cinder_claim_is_named(lab: Applications) 
         await api.create(claims, {"metadata": {"name": "photos"}, "spec": common | request})
         while (await api.get("/api/v1/persistentvolumes/disk") or {})["status"]["phase"] != "Bound":
             await asyncio.sleep(0.05)
-        users = await consumers_of(
-            context, await find_volumes(context, "", lambda text, level="info": messages.append(text))
-        )
+        chosen = await choose_contents(context, "", lambda text, level="info": messages.append(text), with_volumes=True)
+        users = await consumers_of(context, [data.volume for data in chosen.saved])
     assert {volume.path: ids for volume, ids in users.items()} == {
         "alpha/default/ledger": await lab.uids("db"),
         "box/ledger": {(await lab.container("store"))["Id"]},
@@ -165,7 +164,7 @@ def test_a_deployment_finishes_a_restore_that_has_stopped_the_users(
     home: Path, backup: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with monkeypatch.context() as patch:
-        patch.setattr(restore_steps, "place_tree", interrupted)
+        patch.setattr(restore_steps, "place_volume", interrupted)
         run(home, "restore", backup, "--yes", code=1)
     assert "`gondolier deploy lab` finishes it" in run(home, "rotate", "lab", "encryption-key", code=4)
     assert "`gondolier deploy lab` finishes it" in run(home, "backup", "lab", home / "half", "--volumes", code=4)
@@ -186,7 +185,7 @@ def test_a_host_that_vanishes_with_unpacked_volumes_loses_them_until_the_next_re
 ) -> None:
     run(home, "backup", "lab/box", tmp_path / "box.backup", "--volumes")
     with monkeypatch.context() as patch:
-        patch.setattr(restore_steps, "place_tree", interrupted)
+        patch.setattr(restore_steps, "place_volume", interrupted)
         run(home, "restore", tmp_path / "box.backup", "--yes", code=1)
     asyncio.run(Client(home).request("delete", bool, environment="lab", name="box"))
     assert "--accept-loss box/ledger" in run(home, "plan", "lab")
@@ -214,7 +213,7 @@ def test_new_machines_start_nothing_before_they_have_the_data(
 ) -> None:
     run(home, "destroy", "lab", "--yes")
     with monkeypatch.context() as patch:
-        patch.setattr(restore_steps, "unpack_tree", interrupted)
+        patch.setattr(restore_steps, "unpack_volume", interrupted)
         assert "claim alpha/default/ledger gets" in run(elsewhere, "restore", backup, answer="lab", code=1)
     assert f"run `gondolier restore {backup}` again" in run(elsewhere, "deploy", "lab", code=4)
     assert "lost: alpha/default/ledger" not in run(elsewhere, "restore", backup, "--yes")

@@ -36,7 +36,7 @@ def test_a_roll_back_brings_the_data_with_its_passwords(scenario: Scenario, monk
     assert not {*passwords} & {*in_both(scenario.home, "echo $PASSWORD")}
 
     with monkeypatch.context() as patch:
-        patch.setattr(restore_steps, "unpack_tree", interrupted)
+        patch.setattr(restore_steps, "unpack_volume", interrupted)
         scenario.run("restore", backup, "--yes", "--roll-back", status=1)
     assert f"run `gondolier restore {backup}` again" in scenario.refused("deploy", "lab")
     awaited = scenario.snapshots()[0]

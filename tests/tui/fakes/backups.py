@@ -8,7 +8,7 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from core.api.home.backups import BackupFile, LastBackup, RestorePoint, Snapshot
+from core.api.home.backups import BackupFile, LastBackup, RestorePoint, Snapshot, WrittenBackup
 from core.api.home.foreground import Outcome
 from core.api.home.losses import Consent, Loss, NotAccepted, loss_lines
 from core.api.home.orders import Order
@@ -68,7 +68,7 @@ class FakeFiles:
 
     async def backup(
         self, target: str, file: Location, passphrase: Passphrase, report: Report, *, with_volumes: bool = False
-    ) -> str:
+    ) -> WrittenBackup:
         raise Refusal("the console does this as an order")
 
     async def request_backup(self, target: str, report: Report) -> str:

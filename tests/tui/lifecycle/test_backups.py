@@ -62,7 +62,7 @@ async def test_a_passphrase_is_masked_typed_twice_and_kept_as_typed(
     async with console(SMALL, first=LAB) as driven:
         await run_command(driven, "backup")
         await see(driven, "Back up lab")
-        await driven.press(*PASSPHRASE, "down", "x", "down", "down", "space")
+        await driven.press(*PASSPHRASE, "down", "x")
         assert "sesame" not in await see(driven, "•" * len(PASSPHRASE))
         await driven.press("enter")
         await answer(driven, "were not the same", *PASSPHRASE, "down", *PASSPHRASE)
@@ -112,6 +112,20 @@ async def test_a_protected_restore_needs_its_losses_and_the_name(console: Open, 
     assert fake.orders.started == [
         ("lab", Order("restore", file=file, passphrase=PASSPHRASE.encode(), roll_back=True, accepted=("alpha",)))
     ]
+
+
+async def test_a_file_without_volumes_offers_none_and_names_what_it_lacks(
+    console: Open, fake: FakeBackend, home: Path
+) -> None:
+    label = BackupLabel("lab", NOON, ("alpha",), 0, ("alpha/default/ledger",))
+    fake.transfer.files = [BackupFile(home / "lab.backup", 1, 2, label, "")]
+    async with console((160, 24), first=LAB) as driven:
+        await run_command(driven, "backups")
+        await see(driven, "alpha; lacks 1 volume")
+        await driven.press("enter")
+        await see(driven, "Lacks: alpha/default/ledger")
+        await driven.press("escape", "R")
+        assert "With the data of volumes" not in await see(driven, "The file has no data of volumes")
 
 
 async def test_a_restore_that_cannot_begin_says_why_in_the_table(console: Open, fake: FakeBackend) -> None:

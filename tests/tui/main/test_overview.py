@@ -11,7 +11,7 @@ from core.api.home.backups import LastBackup
 from core.api.home.versions import ClusterVersions
 from core.api.live.contexts import ContextDetails, ContextStatus
 from core.api.objects import ClusterRef
-from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus, NodeStatus
+from core.api.status import ComponentStatus, ConditionStatus, DataStatus, EnvironmentStatus, NodeStatus
 from core.api.tables import LiveRow
 from core.api.views import Usage, UsagePoint
 from tests.tui.conftest import Open
@@ -190,6 +190,22 @@ async def test_the_glance_follows_the_cursor_whichever_tab_is_open(console: Open
         await driven.select("lab", "alpha", "queue")
         glance = driven.main.query_one(Glance)
         await driven.until(lambda: "OOMKilled" in text_of(glance) and "10.7.0.21:5672" in text_of(glance))
+
+
+def test_upkeep_names_the_data_that_no_backup_has_first() -> None:
+    def upkeep(*data: DataStatus) -> list[str]:
+        readings = Readings(landscape())
+        readings.backup.value = LastBackup(NOON)
+        rows = overview(lines_of(seen(lab_of(replace(alpha(), data=data))))["lab"], readings=readings)
+        return [row for row in rows if row.lstrip("▲● ").startswith(("last backup", "data"))]
+
+    ledger, saved = DataStatus("claim", "default/ledger"), DataStatus("host-path", "kube-2:/srv", saved=NOON - 7200)
+    assert upkeep(ledger)[0].startswith("last backup 1 min ago, without volumes")
+    assert upkeep(saved, ledger)[1:3] == [
+        "▲ data claim default/ledger: in no backup",
+        "● data host path kube-2:/srv: backed up 121m ago",
+    ]
+    assert upkeep(saved, *[ledger] * 9)[9].startswith("data 2 more, 1 of them in no backup")
 
 
 def test_what_is_not_known_is_said_to_be_so() -> None:

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from core.environment.backups.freshness import backup_conditions, record_schedule, record_scheduled, record_verified
+from core.environment.backups.volume_index import Contents
 from core.store.export_file import Label
 from core.store.store import Store
 
@@ -36,7 +37,9 @@ def test_a_backup_by_hand_is_never_too_old_and_anothers_does_not_count(store: St
 def test_a_schedule_expects_backups_until_it_writes_none(store: Store) -> None:
     record_schedule(store, "lab", writes_backups=True)
     assert reasons(store, 0) == ["NoBackup"]
-    record_scheduled(store, "lab", time.time())
+    record_scheduled(store, Label("lab", "1", time.time(), ("alpha",), missing=("beta",)), Contents([], [], []))
+    assert reasons(store, 0) == ["NoBackup"]
+    record_scheduled(store, Label("lab", "1", time.time(), ("alpha", "beta"), missing=()), Contents([], [], []))
     assert reasons(store, 1.9) + reasons(store, 2.1) == ["Verified", "TooOld"]
     record_schedule(store, "lab", writes_backups=False)
     assert reasons(store, 2.1) == ["Verified"]

@@ -15,7 +15,7 @@ from typing import Any, cast
 import pytest
 
 from core.cluster.encryption.snapshot_label import SnapshotLabel
-from core.environment.backups.exporting import export_archive
+from core.environment.backups.exporting import export_archive, new_label
 from core.environment.backups.retention import expired_backups, scheduled_backups
 from core.environment.backups.volume_index import VOLUMES, Volume
 from core.environment.backups.volumes.consumers import stop_pods
@@ -55,12 +55,11 @@ def tar() -> bytes:
 def write(file: Path, snapshot: bytes = ETCD, volume: bytes = tar()) -> Path:
     home = file.parent.parent / "ada"
     write_private(home / SNAPSHOT, snapshot)
-    with (
-        Store(home) as store,
-        export_archive(store, "lab", file, "open sesame", [home / SNAPSHOT], volumes=1) as archive,
-    ):
-        archive.writestr(VOLUMES, json.dumps([asdict(LEDGER)]))
-        archive.writestr(LEDGER.member, volume)
+    with Store(home) as store:
+        label = replace(new_label(store, "lab", [home / SNAPSHOT]), volumes=1)
+        with export_archive(store, "lab", file, "open sesame", [home / SNAPSHOT], label=label) as archive:
+            archive.writestr(VOLUMES, json.dumps([asdict(LEDGER)]))
+            archive.writestr(LEDGER.member, volume)
     return file
 
 
@@ -76,7 +75,7 @@ def test_backups_are_listed_without_a_passphrase(shelf: Path, monkeypatch: pytes
         (str(older), 2, ["alpha"], 1),
         (str(former), 1, None, None),
     ]
-    assert run("backups", str(newer)).stdout.split()[-3:] == ["alpha", "1", "unverified"]
+    assert run("backups", str(newer)).stdout.split()[-4:] == ["alpha", "1", "unverified", "?"]
 
 
 def test_a_backup_that_was_cut_off_is_listed_with_its_problem(shelf: Path) -> None:
@@ -129,6 +128,30 @@ def test_backups_are_kept_by_count_and_age() -> None:
 def test_the_last_backup_with_volumes_or_with_a_cluster_stays() -> None:
     labels = nightly((0, (), 0), (1, ("alpha",), 0), (2, ("alpha",), 1), (3, ("alpha", "removed"), 1))
     assert expired_backups(labels, ["alpha"], count=1, days=1) == labels[3:]
+
+
+def test_only_a_backup_with_as_much_counts_against_an_older_one() -> None:
+    keys, state, whole = ((), 0), (("alpha",), 0), (("alpha",), 1)
+    kinds = (state, keys, keys, keys, state, whole, state, whole, whole)
+    labels = nightly(*((age, *kind) for age, kind in enumerate(kinds)))
+    expired = expired_backups(labels, ["alpha"], count=2, days=60)
+    assert [labels.index(label) for label in expired] == [2, 3, 6, 8]
+
+
+def test_a_label_has_room_for_any_number_of_omitted_volumes(shelf: Path) -> None:
+    names = tuple(f"alpha/default/claim-{number}" for number in range(9000))
+    with new_archive(shelf / "lab.backup", Label("lab", "1", 0, ("alpha",), 0, names, ()), "open sesame"):
+        pass
+    *listed, rest = json.loads(run("backups", str(shelf), "--json").stdout)[0]["omitted"]
+    assert (tuple(listed), rest) == (names[: len(listed)], f"{9000 - len(listed)} more")
+
+
+def test_a_scheduled_file_of_the_last_release_with_only_keys_is_not_verified(shelf: Path) -> None:
+    assert run("export", "lab", str(shelf / "lab.export")).exit_code == 0
+    assert run("backups", str(shelf), "--verify").exit_code == 0
+    (shelf / "lab.export").rename(shelf / "lab-20260101T000000Z.backup")
+    invocation = run("backups", str(shelf), "--verify")
+    assert (invocation.exit_code, "cannot be restored" in invocation.stderr) == (1, True)
 
 
 def test_only_this_environments_scheduled_backups_are_pruned(shelf: Path) -> None:

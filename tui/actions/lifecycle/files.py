@@ -47,7 +47,7 @@ async def back_up(screen: MainView, offer: Offer) -> None:
 
 async def _back_up_to_file(screen: MainView, status: EnvironmentStatus) -> None:
     parts = [part.name for part in status.components if part.kind in ("KubernetesCluster", "DockerStandaloneHost")]
-    fields = [Field("volumes", "With the data of volumes", "flag", "no", help="of local claims and Docker volumes")]
+    fields = [Field("volumes", "With the data of volumes", "flag", "yes", help="claims, Docker volumes and host paths")]
     if len(parts) > 1:
         fields.append(Field("part", "Cluster or Docker host", "choice", _ALL, (_ALL, *parts)))
     text = f"Saves its document, its keys and a new snapshot of each cluster. {_KEEP_SAFE}"

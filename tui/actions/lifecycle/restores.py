@@ -46,12 +46,16 @@ def _require_file(path: Path) -> None:
 async def restore(screen: MainView, file: Location) -> bool:
     """Restore a backup or a snapshot; returns whether the run has begun."""
     api = screen.shared.backend()
-    is_backup = any(listed.format for listed in await api.transfer.backups([file]))
+    backup = next((listed for listed in await api.transfer.backups([file]) if listed.format), None)
     question = Question(
         f"Restore {file.name}", [("Nothing is changed yet: next comes what would be lost.", "text")], "Continue"
     )
-    fields = [_VOLUMES] if str(file).startswith(SNAPSHOT_PREFIX) else [PASSPHRASE, _VOLUMES]
-    if not (values := await ask(screen, question, [*fields, _ROLL_BACK] if is_backup else [_ROLL_BACK])):
+    fields = [PASSPHRASE] if backup and not str(file).startswith(SNAPSHOT_PREFIX) else []
+    if backup and backup.label and backup.label.volumes:
+        fields.append(_VOLUMES)
+    elif backup:
+        question = replace(question, sentences=[("The file has no data of volumes.", "warn"), *question.sentences])
+    if not (values := await ask(screen, question, [*fields, _ROLL_BACK])):
         return False
     show_wait(f"reading {file.name}")
     passphrase, roll_back = known_passphrase(str(values.get("passphrase", ""))), bool(values["roll-back"])

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from core.api.data_ages import age_of_copy, data_title
 from core.api.health import impact_parts
 from core.api.home.versions import KnownVersions
 from core.api.status import EndpointStatus
@@ -20,7 +21,7 @@ from tui.state.tree import TreeLine
 from tui.widgets.health import age
 from tui.widgets.text import Link, Span
 
-_MOST_ADDRESSES = 8
+_MOST_ADDRESSES = _MOST_DATA = 8
 
 
 def environment_overview(line: TreeLine, readings: Readings, shared: SharedState) -> Sheet:
@@ -83,6 +84,7 @@ def _upkeep_rows(line: TreeLine, readings: Readings, hints: Hints, now: float) -
     if environment.draft and not line.branch.running:
         yield Row("draft", "has changes that are not deployed", hint=hints.action("draft", "Show them"))
     yield Row("last backup", _backup_text(line, readings, now), hint=hints.action("backup"))
+    yield from _data_rows(line, now)
     for condition in environment.conditions:
         yield Row(condition.type, condition.message, "ready" if condition.status == "True" else "degraded")
     if readings.versions.value is not None:
@@ -99,7 +101,21 @@ def _backup_text(line: TreeLine, readings: Readings, now: float) -> str:
     snapshot = last.snapshot_of(part.name for part in parts if part.kind == "KubernetesCluster")
     saved = ", ".join(part.name for part in parts if part.name in last.components)
     text = f"{age(now - backup)} ago" if backup else f"only of {saved}" if saved else "never"
-    return text + (f"; etcd snapshot {age(now - snapshot)} ago" if snapshot else "")
+    data = [each for part in parts for each in part.data]
+    lacks = ", without volumes" if backup and data and not any(each.saved for each in data) else ""
+    return text + lacks + (f"; etcd snapshot {age(now - snapshot)} ago" if snapshot else "")
+
+
+def _data_rows(line: TreeLine, now: float) -> Iterator[Row]:
+    """The data that no backup has comes first, then the oldest."""
+    owners = [part for part in parts_of(line) if part.data]
+    rows = sorted(((each, part.name) for part in owners for each in part.data), key=lambda row: row[0].saved or 0)
+    for data, owner in rows[:_MOST_DATA]:
+        title = data_title(data) + (f" of {owner}" if len(owners) > 1 else "")
+        yield Row("data", f"{title}: {age_of_copy(data, now)}", "ready" if data.saved else "degraded")
+    if rest := [data for data, _ in rows[_MOST_DATA:]]:
+        unsaved = sum(data.saved is None for data in rest)
+        yield Row("data", f"{len(rest)} more, {unsaved or 'none'} of them in no backup; `gondolier status` lists all")
 
 
 def _version_rows(line: TreeLine, known: KnownVersions, hints: Hints) -> Iterator[Row]:

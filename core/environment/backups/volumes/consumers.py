@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import posixpath
 import shlex
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
@@ -12,8 +13,10 @@ from core.environment.backups.volume_index import Volume
 from core.environment.context import EnvironmentContext
 from core.kube.client import paths
 from core.kube.client.api import Object
+from core.machines.host_paths import shows_part_of
 from core.machines.ssh.connection import Connection
-from core.workloads.docker.engine import open_engine
+from core.model.host_data import is_system_path, is_within, overlaps, writable_host_paths
+from core.workloads.docker.engine import Container, open_engine
 
 KUBELET = "kubelet.service"
 _STOP_SECONDS = 30
@@ -23,9 +26,10 @@ async def consumers_of(context: EnvironmentContext, volumes: Sequence[Volume]) -
     """For each volume, the uids of the pods or the ids of the containers that may write to it now."""
     consumers, pods = {}, dict[str, Sequence[Object]]()
     for volume in volumes:
-        if volume.kind == "volume":
+        if volume.on_docker_host:
             async with open_engine(await context.connections.get(volume.machine)) as engine:
-                consumers[volume] = frozenset(await engine.running_containers(volume.name))
+                running = await engine.all_running()
+            consumers[volume] = frozenset(each.id for each in running if _uses(each, volume, writing=True))
             continue
         if volume.machine not in pods:
             api = await context.api(volume.component)()
@@ -33,6 +37,18 @@ async def consumers_of(context: EnvironmentContext, volumes: Sequence[Volume]) -
             pods[volume.machine] = (pod_list or {}).get("items", [])
         consumers[volume] = frozenset(pod["metadata"]["uid"] for pod in pods[volume.machine] if _writes_to(pod, volume))
     return consumers
+
+
+def _uses(container: Container, volume: Volume, *, writing: bool) -> bool:
+    mounted = (path for path, is_writable in container.host_paths if is_writable or not writing)
+    return volume.name in container.volumes or any(_reaches(path, volume) for path in mounted)
+
+
+def _reaches(host_path: str, volume: Volume) -> bool:
+    """Whether a host path shares files with a volume. Agents that mount all of `/` or `/var` are left alone."""
+    return overlaps(posixpath.normpath(host_path), volume.directory) and (
+        is_within(host_path, volume.directory) or not is_system_path(host_path)
+    )
 
 
 def _writes_to(pod: Object, volume: Volume) -> bool:
@@ -44,16 +60,19 @@ def _writes_to(pod: Object, volume: Volume) -> bool:
             # kubernetes.io, "Ephemeral Volumes", "PersistentVolumeClaim naming".
             claims.append(f"{metadata['name']}-{source['name']}")
     ended = pod.get("status", {}).get("phase") in ("Succeeded", "Failed")
-    return not ended and volume.name in (f"{metadata['namespace']}/{claim}" for claim in claims)
+    is_claimed = volume.name in (f"{metadata['namespace']}/{claim}" for claim in claims)
+    return not ended and (is_claimed or any(_reaches(path, volume) for path in writable_host_paths(pod["spec"])))
 
 
 @asynccontextmanager
 async def stopped_containers(connection: Connection, volumes: Sequence[Volume], report: Report) -> AsyncIterator[None]:
     """Stop the Docker containers that use the volumes, and start them again if the block succeeds."""
     async with open_engine(connection) as engine:
-        running: dict[str, str] = {}
-        for volume in volumes:
-            running |= await engine.running_containers(volume.name)
+        running = {
+            container.id: container.name
+            for container in await engine.all_running()
+            if any(_uses(container, volume, writing=False) for volume in volumes)
+        }
         for container, name in running.items():
             report(f"stopping container {name} while its volume is replaced")
             await engine.stop(container, name)
@@ -84,11 +103,17 @@ async def _stop_containers(connection: Connection, volumes: Sequence[Volume], re
     for container in running["containers"]:
         details = json.loads((await connection.run(f"crictl inspect {shlex.quote(container['id'])}")).stdout)
         mounts = details["status"].get("mounts") or ()
-        if any(_is_mount_of(mount["hostPath"], volume) for mount in mounts for volume in volumes):
+        if any([await _is_mount_of(connection, mount["hostPath"], volume) for mount in mounts for volume in volumes]):
             report(f"stopping pod {container['labels']['io.kubernetes.pod.name']} while its volume is replaced")
             await connection.run(shlex.join(["crictl", "stop", "--timeout", str(_STOP_SECONDS), container["id"]]))
 
 
-def _is_mount_of(mounted: str, volume: Volume) -> bool:
-    """A `subPath` is mounted from a directory named after the volume (pkg/volume/util/subpath, subpath_linux.go)."""
-    return mounted == volume.directory or f"/volume-subpaths/{volume.persistent_volume}/" in mounted
+async def _is_mount_of(connection: Connection, mounted: str, volume: Volume) -> bool:
+    """A `subPath` is mounted from a directory named after the volume (pkg/volume/util/subpath, subpath_linux.go).
+
+    So is a volume of the type `local`. For a host path, that name is the pod's choice.
+    """
+    if volume.kind == "host-path" and "/volume-subpaths/" in mounted:
+        return await shows_part_of(connection, volume.directory, mounted)
+    names = (f"/{folder}/{volume.persistent_volume}/" for folder in ("volume-subpaths", "kubernetes.io~local-volume"))
+    return _reaches(mounted, volume) or any(name in f"{mounted}/" for name in names)

@@ -48,13 +48,13 @@ require_frozen() { for group in $groups; do is_frozen "$group" || fail "$1"; don
 
 # A fifth of the disk stays free: a kubelet evicts pods below 15 % (kubernetes.io, "Node-pressure Eviction").
 has_room() {
-    needed=$(du -skc "$@" 2>/dev/null | tail -n 1 | cut -f 1)
+    needed=$(du -Dskc "$@" 2>/dev/null | tail -n 1 | cut -f 1)
     for directory; do
-        df -Pk "${directory%/*}" | awk -v needed="$needed" 'NR == 2 { exit $4 - needed < $2 / 5 }' || return 1
+        df -Pk "${directory%/*}/" | awk -v needed="$needed" 'NR == 2 { exit $4 - needed < $2 / 5 }' || return 1
     done
 }
 
-copy() { for directory; do cp -aT --reflink=auto "$directory" "$(copy_of "$directory")" 2>/dev/null || return 1; done; }
+copy() { for directory; do cp -aT --reflink=auto "$directory/" "$(copy_of "$directory")" 2>/dev/null || return 1; done; }
 
 exec 9>"$lease.lock"
 flock -w 90 9 || fail "another backup reads volumes on this machine"

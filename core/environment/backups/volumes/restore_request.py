@@ -33,29 +33,31 @@ class VolumeRestore:
 
 async def plan_volume_restore(context: EnvironmentContext, source: RestoreSource) -> VolumeRestore | None:
     """The volumes to restore into the observed environment; None if none belongs to its components."""
-    members = {
-        await _on_target_machine(context, volume): volume.member
-        for volume in source.volumes
-        if _candidate_machines(context, volume)
-    }
+    members = {target: volume.member for volume, target in (await target_volumes(context, source.volumes)).items()}
     return VolumeRestore(source.backup, members) if source.backup and members else None
 
 
 def _candidate_machines(context: EnvironmentContext, volume: Volume) -> list[str]:
     """The machines that could get a volume, workers first."""
-    if volume.kind == "volume":
+    if volume.on_docker_host:
         host = context.hosts.get(volume.component)
         return [host.node.name] if host else []
     nodes = cluster.blueprint.layout.nodes if (cluster := context.clusters.get(volume.component)) else ()
     return [node.name for node in sorted(nodes, key=lambda node: not node.runs_pods)]
 
 
-async def _on_target_machine(context: EnvironmentContext, volume: Volume) -> Volume:
-    """The volume on the machine that the snapshot names; if that has left, on the one that has the volume now."""
-    machines = _candidate_machines(context, volume)
-    if volume.machine in machines:
-        return volume
-    return replace(volume, machine=[*await _holders(context, volume), *machines][0])
+async def target_volumes(context: EnvironmentContext, volumes: Sequence[Volume]) -> dict[Volume, Volume]:
+    """Each volume on the machine that the snapshot names; if that has left, on the one that has the volume now.
+
+    The same host path of two nodes is never merged, so one may find no machine.
+    """
+    targets = {volume: volume for volume in volumes if volume.machine in _candidate_machines(context, volume)}
+    for volume in [volume for volume in volumes if volume not in targets]:
+        taken = {other.machine for other in targets.values() if other.directory == volume.directory}
+        machines = (*await _holders(context, volume), *_candidate_machines(context, volume))
+        if machine := next((name for name in machines if name not in taken), ""):
+            targets[volume] = replace(volume, machine=machine)
+    return {volume: targets[volume] for volume in volumes if volume in targets}
 
 
 async def copies_of(context: EnvironmentContext, volume: Volume) -> dict[str, Tree]:
@@ -74,26 +76,39 @@ async def _holders(context: EnvironmentContext, volume: Volume) -> list[str]:
 async def volume_losses(context: EnvironmentContext, source: RestoreSource) -> list[Loss]:
     """The current data of the volumes to restore; a machine that does not answer may have some."""
     unreachable = {name for name, machine in context.machines.items() if is_usable(machine)} - context.facts.keys()
+
+    async def has_data(volume: Volume) -> bool:
+        machines = {*unreachable.intersection(_candidate_machines(context, volume)), *await _holders(context, volume)}
+        return volume.machine in machines if volume.kind == "host-path" else bool(machines)
+
     return [
-        Loss(volume.kind, volume.path, f"what was written to {volume.kind} {volume.name} since the backup is lost")
-        for volume in source.volumes
-        if unreachable.intersection(_candidate_machines(context, volume)) or await _holders(context, volume)
+        Loss(volume.loss_kind, volume.path, f"what was written to {volume.own_title} since the backup is lost")
+        for volume in (await target_volumes(context, source.volumes)).values()
+        if await has_data(volume)
     ]
 
 
 def volume_notes(source: RestoreSource, context: EnvironmentContext | None = None) -> list[str]:
     """A note for each volume to restore; for all of them if there is no environment yet."""
-    restored = [volume for volume in source.volumes if context is None or _candidate_machines(context, volume)]
+    restored = [volume for volume in source.volumes if context is None or not _obstacle(context, source, volume)]
     return [f"{volume.title} gets the data that it has in the backup" for volume in restored]
 
 
 def omitted_volumes(source: RestoreSource, context: EnvironmentContext) -> list[str]:
     """Warnings about the volumes that cannot be restored."""
-    return [
-        f"{volume.title} is not restored: the deployed document has no {volume.component}"
-        for volume in source.volumes
-        if not _candidate_machines(context, volume)
-    ]
+    obstacles = {volume: _obstacle(context, source, volume) for volume in source.volumes}
+    return [f"{volume.title} is not restored: {obstacle}" for volume, obstacle in obstacles.items() if obstacle]
+
+
+def _obstacle(context: EnvironmentContext, source: RestoreSource, volume: Volume) -> str:
+    """Why `target_volumes` finds no machine for a volume; empty if it does."""
+    if not (machines := _candidate_machines(context, volume)):
+        return f"the deployed document has no {volume.component}"
+    same = [each for each in source.volumes if (each.component, each.directory) == (volume.component, volume.directory)]
+    staying_first = sorted(same, key=lambda each: each.machine not in machines)
+    return (
+        "its machine has left, and each of the others gets its own" if volume in staying_first[len(machines) :] else ""
+    )
 
 
 def record_volume_restore(context: EnvironmentContext, restore: VolumeRestore | None) -> None:

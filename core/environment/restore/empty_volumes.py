@@ -1,0 +1,153 @@
+"""The volumes that start empty after a restore, because neither its file nor a machine has their data."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from core.cluster.context import ClusterContext
+from core.cluster.volumes.host_paths import may_run_applications
+from core.cluster.volumes.local import ROOTS
+from core.engine.step import Loss
+from core.environment.backups.known_data import declared_data, present_data
+from core.environment.backups.restore_source import RestoreSource
+from core.environment.backups.volume_index import Volume, contents_of, host_path_volume, saved_volumes
+from core.environment.backups.volumes.restore_request import copies_of, target_volumes
+from core.environment.context import EnvironmentContext
+from core.environment.host_context import HostContext
+from core.environment.restore.checks import Target
+from core.environment.restricted_deployment import is_usable
+from core.machines.directory_trees import find_trees
+from core.machines.host_paths import REMOTE, inspect_paths
+from core.model.host_data import data_paths, declared_host_paths
+from core.workloads.docker.engine import open_engine
+
+_DOCKER = "/var/lib/docker"
+
+
+async def empty_volume_losses(
+    context: EnvironmentContext, source: RestoreSource, targets: Sequence[Target]
+) -> list[Loss]:
+    """A loss for each such volume of an observed environment. A machine that is only silent keeps its data."""
+    by_cluster, listed = {target.cluster: target for target in targets}, _listed(source)
+    volumes: list[Volume] = []
+    for name, cluster in context.clusters.items():
+        volumes += await _empty_claims(context, cluster, by_cluster.get(name), listed.get(name))
+    for host in context.hosts.values():
+        volumes += await _missing_docker_volumes(context, host)
+    for name in (*context.clusters, *context.hosts):
+        volumes += [
+            each for each in _host_paths(context, name, listed.get(name)) if await _is_empty_path(context, each)
+        ]
+    restored = {(each.component, each.name) for each in await target_volumes(context, source.volumes)}
+    saved = {(each.component, each.name) for each in saved_volumes(source.backup)} if source.backup else set()
+    return [
+        _loss(volume, is_saved=(volume.component, volume.name) in saved)
+        for volume in volumes
+        if (volume.component, volume.name) not in restored
+    ]
+
+
+def _loss(volume: Volume, *, is_saved: bool) -> Loss:
+    in_file = "its data in the file is not restored" if is_saved else "the file does not have its data"
+    return Loss(volume.loss_kind, volume.path, f"{volume.own_title} starts empty: {in_file}, and no machine has it")
+
+
+def _listed(source: RestoreSource) -> Mapping[str, list[Volume]]:
+    """The data on the machines of each component at the time of the backup, if the file says."""
+    if (contents := contents_of(source.backup) if source.backup else None) is None:
+        return {}
+    volumes = [each.volume for each in contents.data if each.volume.machine and each.obstacle != REMOTE]
+    return {name: [each for each in volumes if each.component == name] for name in contents.components}
+
+
+def _is_silent(context: EnvironmentContext, machine: str) -> bool:
+    return is_usable(context.machines.get(machine)) and machine not in context.facts
+
+
+async def _empty_claims(
+    context: EnvironmentContext, cluster: ClusterContext, target: Target | None, listed: Sequence[Volume] | None
+) -> list[Volume]:
+    if target is not None and listed is not None:
+        return [each for each in listed if each.kind == "claim" and await _is_empty_claim(context, each)]
+    names = target.label.local_volumes if target and target.label else None
+    declared = [each.volume for each in declared_data(context, cluster.name)]
+    claims = declared if names is None else [Volume("claim", cluster.name, name, "", "") for name in names]
+    if not claims or await _has_no_volumes(context, cluster):
+        return claims
+    return await _empty_in_running_cluster(context, cluster, claims) if names else []
+
+
+async def _empty_in_running_cluster(
+    context: EnvironmentContext, cluster: ClusterContext, claims: Sequence[Volume]
+) -> list[Volume]:
+    """A snapshot names no directories, so the API has to tell; a volume that it no longer has was deleted."""
+    data, trouble = await present_data(context, cluster.name)
+    present = {each.volume.name: each.volume for each in data}
+    deleted = [] if trouble else [claim for claim in claims if claim.name not in present]
+    known = (present[claim.name] for claim in claims if claim.name in present and present[claim.name].machine)
+    return [*deleted, *[claim for claim in known if await _is_empty_claim(context, claim)]]
+
+
+async def _has_no_volumes(context: EnvironmentContext, cluster: ClusterContext) -> bool:
+    for machine in (node.name for node in cluster.blueprint.layout.nodes):
+        if _is_silent(context, machine):
+            return False
+        roots = await find_trees(await context.connections.get(machine), ROOTS) if machine in context.facts else {}
+        if not all(root.empty for root in roots.values()):
+            return False
+    return True
+
+
+async def _is_empty_claim(context: EnvironmentContext, claim: Volume) -> bool:
+    """A directory outside of ours may be anything, and counts as lost only with its machine."""
+    if claim.directory.rpartition("/")[0] not in ROOTS:
+        return not is_usable(context.machines.get(claim.machine))
+    return not _is_silent(context, claim.machine) and all(
+        tree.empty for tree in (await copies_of(context, claim)).values()
+    )
+
+
+async def _missing_docker_volumes(context: EnvironmentContext, host: HostContext) -> list[Volume]:
+    volumes, machine = [each.volume for each in declared_data(context, host.component)], host.node.name
+    if not volumes or _is_silent(context, machine):
+        return []
+    if machine not in context.facts or not await find_trees(await host.connect(host.node), [_DOCKER]):
+        return volumes
+    async with open_engine(await host.connect(host.node)) as engine:
+        present = await engine.volume_names()
+    return [volume for volume in volumes if volume.name not in present]
+
+
+def _host_paths(context: EnvironmentContext, component: str, listed: Sequence[Volume] | None) -> list[Volume]:
+    """Those that had data; if the file does not say, the declared ones of the machines that are gone."""
+    if listed is not None:
+        return [each for each in listed if each.kind == "host-path"]
+    return [
+        host_path_volume(component, machine, path, on_docker_host=component in context.hosts)
+        for machine in _application_machines(context, component)
+        for path in data_paths(declared_host_paths(context.environment, component))
+        if not is_usable(context.machines.get(machine))
+    ]
+
+
+def _application_machines(context: EnvironmentContext, component: str) -> list[str]:
+    if host := context.hosts.get(component):
+        return [host.node.name]
+    cluster = context.clusters[component]
+    return [node.name for node in cluster.blueprint.layout.nodes if may_run_applications(cluster, node)]
+
+
+async def _is_empty_path(context: EnvironmentContext, volume: Volume) -> bool:
+    """If its machine has left, the application has gone on with the path of another one."""
+    machines = _application_machines(context, volume.component)
+    for machine in [volume.machine] if volume.machine in (*machines, *context.machines) else machines:
+        if _is_silent(context, machine):
+            return False
+        found = (
+            await inspect_paths(await context.connections.get(machine), [volume.directory])
+            if machine in context.facts
+            else []
+        )
+        if any(each.is_data for each in found):
+            return False
+    return True

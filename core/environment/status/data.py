@@ -1,0 +1,43 @@
+"""The part of a status that names a component's data, and the age of its backups."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+
+from core.api.status import ComponentStatus, NodeStatus
+from core.environment.backups.coverage import with_ages
+from core.environment.backups.known_data import present_data
+from core.environment.backups.scheduled.machine_status import Statuses
+from core.environment.backups.volume_index import Data, Volume
+from core.environment.context import EnvironmentContext
+from core.machines.host_paths import REMOTE
+
+_OUT_OF_REACH = "its cluster's machines are out of reach"
+
+
+async def gather_data(context: EnvironmentContext) -> Mapping[str, Sequence[Data]]:
+    """The data of each cluster and Docker host; in an existing cluster, the claims of each pod."""
+    if context.existing is not None:
+        return {
+            pod.name: [Data(Volume("claim", pod.name, claim, "", ""), _OUT_OF_REACH) for claim in sorted(pod.claims)]
+            for pod in context.environment.pods()
+        }
+    names = [*context.clusters, *context.hosts]
+    listed = await asyncio.gather(*(present_data(context, name) for name in names))
+    return {name: data for name, (data, _) in zip(names, listed, strict=True)}
+
+
+def with_data(
+    context: EnvironmentContext, status: ComponentStatus, data: Sequence[Data], statuses: Statuses
+) -> ComponentStatus:
+    """The status with its data, and with each host path among what its machine's death takes."""
+    host_paths = [each.volume for each in data if each.volume.kind == "host-path" and each.obstacle != REMOTE]
+    ages = tuple(with_ages(context, data, statuses))
+    return replace(status, data=ages, nodes=tuple(_with_host_paths(node, host_paths) for node in status.nodes))
+
+
+def _with_host_paths(node: NodeStatus, host_paths: Sequence[Volume]) -> NodeStatus:
+    own = (volume.own_title for volume in host_paths if volume.machine == node.name)
+    return replace(node, impact=replace(node.impact, data=(*node.impact.data, *own))) if node.impact else node
