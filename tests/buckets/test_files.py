@@ -20,7 +20,7 @@ pytestmark = [needs_store, pytest.mark.usefixtures("store")]
 ROOT = BucketPath(BUCKET)
 
 
-@pytest.mark.parametrize("size", [4, PART, PART + 1, 2 * PART, 3 * PART + 5])
+@pytest.mark.parametrize("size", [4, PART, PART + 1, 2 * PART, 2 * PART + 5])
 def test_a_file_whose_beginning_is_written_last_is_read_from_anywhere(store: ObjectStore, size: int) -> None:
     content, file = random.Random(size).randbytes(size), ROOT / "sizes" / f"größe {size}+%20"
     with new_file(file) as writing:
@@ -39,13 +39,13 @@ def test_memory_does_not_grow_with_the_file() -> None:
     assert not file.exists()
     tracemalloc.start()
     with new_file(file) as writing:
-        for _ in range(160):
+        for _ in range(5 * PART // len(piece)):
             writing.write(piece)
     with file.open("rb") as reading:
         hashlib.file_digest(reading, "md5")
     _, peak = tracemalloc.get_traced_memory()
     tracemalloc.stop()
-    assert peak < 8 * PART
+    assert peak < 3 * PART
 
 
 def test_a_failed_write_leaves_the_former_file_and_no_parts(store: ObjectStore) -> None:

@@ -12,12 +12,14 @@ from typing import Any
 from core.store.buckets.client import request, translating
 from core.support.errors import Trouble
 
-PART = 8 << 20
-"""The size of the parts of an upload.
+PART = 64 << 20
+"""The size of every part of an upload but the last; two of them are in memory.
 
-A part has at least 5 MiB, and a file at most 10,000 parts (docs.aws.amazon.com, "Amazon S3 multipart upload limits").
+R2 demands equal parts (developers.cloudflare.com, "Multipart upload"), and a backup's size is not known in advance.
 """
-_PARTS_OF_ONE_SIZE = 1000
+_MOST_PARTS = 10_000
+"""See docs.aws.amazon.com, "Amazon S3 multipart upload limits"."""
+_LARGEST_RANGE = 8 << 20
 _FIRST_RANGE = 1 << 17
 _READ_ATTEMPTS = 3
 
@@ -46,7 +48,7 @@ class Download(io.RawIOBase):
             return 0
         if not 0 <= self._position - self._start < len(self._range):
             is_sequential = self._position == self._start + len(self._range)
-            length = min(max(2 * len(self._range) * is_sequential, _FIRST_RANGE), PART)
+            length = min(max(2 * len(self._range) * is_sequential, _FIRST_RANGE), _LARGEST_RANGE)
             self._start, self._range = self._position, self._fetch(min(length, self._size - self._position))
         piece = memoryview(self._range)[self._position - self._start :][: len(buffer)]
         buffer[: len(piece)] = piece
@@ -75,7 +77,7 @@ class Upload(io.RawIOBase):
 
     def __init__(self, url: str, bucket: str, key: str) -> None:
         self._url, self._object = url, {"Bucket": bucket, "Key": key}
-        self._first, self._pending = bytearray(), bytearray()
+        self._first, self._pending = io.BytesIO(), io.BytesIO()
         self._position, self._size = 0, 0
         self._tags: dict[int, str] = {}
 
@@ -91,20 +93,25 @@ class Upload(io.RawIOBase):
         early, late = view[: max(0, PART - start)], view[max(0, PART - start) :]
         assert not late or start == self._size, "only the first part can be written again"
         if early:
-            self._first[start : start + len(early)] = early
-        self._pending += late
+            self._first.seek(start)
+            self._first.write(early)
+        self._append(late)
         self._position += len(view)
         self._size = max(self._size, self._position)
-        while len(self._pending) >= (size := PART << len(self._tags) // _PARTS_OF_ONE_SIZE):
-            self._send(len(self._tags) + 2, self._pending[:size])
-            del self._pending[:size]
         return len(view)
 
+    def _append(self, content: memoryview) -> None:
+        while content:
+            content = content[self._pending.write(content[: PART - self._pending.tell()]) :]
+            if self._pending.tell() == PART:
+                self._send(len(self._tags) + 2, self._pending)
+                self._pending = io.BytesIO()
+
     def finish(self) -> None:
-        if not self._tags:
-            request(self._url, "put_object", **self._object, **_body(self._first + self._pending))
+        if self._size <= PART:
+            request(self._url, "put_object", **self._object, **_body(self._first))
             return
-        if self._pending:
+        if self._pending.tell():
             self._send(len(self._tags) + 2, self._pending)
         self._send(1, self._first)
         parts = [{"PartNumber": number, "ETag": tag} for number, tag in sorted(self._tags.items())]
@@ -119,14 +126,19 @@ class Upload(io.RawIOBase):
             with suppress(Trouble):
                 request(self._url, "abort_multipart_upload", **self._object)
 
-    def _send(self, number: int, content: bytearray) -> None:
+    def _send(self, number: int, content: io.BytesIO) -> None:
+        if number > _MOST_PARTS:
+            message = f"a file in a bucket cannot be larger than {_MOST_PARTS * PART >> 30} GiB"
+            raise Trouble(message, where=self._url, fix="write it to a directory")
         if "UploadId" not in self._object:
             self._object["UploadId"] = request(self._url, "create_multipart_upload", **self._object)["UploadId"]
         answer = request(self._url, "upload_part", **self._object, PartNumber=number, **_body(content))
         self._tags[number] = answer["ETag"]
 
 
-def _body(content: bytearray) -> dict[str, object]:
-    """The request arguments for this content, with its MD5 digest, which every store checks."""
-    digest = hashlib.md5(content, usedforsecurity=False).digest()
-    return {"Body": bytes(content), "ContentMD5": base64.b64encode(digest).decode()}
+def _body(content: io.BytesIO) -> dict[str, object]:
+    """The request arguments for this content, without a copy of it, and with its MD5, which every store checks."""
+    with content.getbuffer() as view:
+        digest = hashlib.md5(view, usedforsecurity=False).digest()
+    content.seek(0)
+    return {"Body": content, "ContentMD5": base64.b64encode(digest).decode()}
