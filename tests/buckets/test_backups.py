@@ -7,7 +7,9 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from botocore.exceptions import ClientError
 
+from core.store.buckets.client import request, translating
 from tests.object_store import BUCKET, SECRET, ObjectStore, needs_store
 from tests.server.commands import PASSPHRASE, answer, gondolier
 from tests.server.conftest import DOCUMENT
@@ -65,6 +67,24 @@ def test_retention_deletes_only_its_own_files(server: Server, store: ObjectStore
     gondolier(server.home, maintain)
     (second,) = {*store.keys("kept")} - others.keys()
     assert second != first and {key: store.read(key) for key in others} == others
+
+
+def test_without_the_right_to_list_unfinished_uploads_there_is_only_a_warning(
+    server: Server, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The tests' user of SeaweedFS has every right, so AWS's denial is put in place of its answer."""
+    right, maintain = "s3:ListBucketMultipartUploads", f"maintain lab --to {URL}/limited"
+
+    def denying(where: object, operation: str, **parameters: object) -> object:
+        if operation == "list_multipart_uploads":
+            with translating(where):
+                raise ClientError({"Error": {"Code": "AccessDenied"}}, operation)
+        return request(where, operation, **parameters)
+
+    assert right not in gondolier(server.home, maintain)
+    monkeypatch.setattr("core.store.buckets.path.request", denying)
+    report = gondolier(server.home, maintain)
+    assert ", verified" in report and right in report
 
 
 def test_a_missing_bucket_fails_the_maintenance(server: Server) -> None:

@@ -61,7 +61,7 @@ def test_only_own_abandoned_uploads_are_ended(store: ObjectStore, monkeypatch: p
     for name in ("ours", "theirs"):
         store.client.create_multipart_upload(Bucket=BUCKET, Key=f"killed/{name}")
     monkeypatch.setattr(path, "_ABANDONED_SECONDS", -60)
-    (ROOT / "killed").abort_uploads("ours".__eq__)
+    assert not (ROOT / "killed").abort_uploads("ours".__eq__)
     assert store.uploads() == ["killed/theirs"]
     (ROOT / "killed").abort_uploads(bool)
 

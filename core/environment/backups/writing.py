@@ -93,6 +93,9 @@ async def write_scheduled_backup(
         raise Trouble(f"backup {file} has failed its verification: {verified.problem}")
     record_scheduled(context.store, verified.label, contents)
     deleted = await asyncio.to_thread(_prune, context, file, verified.label, retention)
+    is_own = partial(is_scheduled, context.name)
+    if isinstance(file, BucketPath) and (warning := await asyncio.to_thread(file.parent.abort_uploads, is_own)):
+        report(warning, "warning")
     forget_backups(context.store, context.name, contents.components, {label.time for label in deleted})
     older = f"; {len(deleted)} old {'one' if len(deleted) == 1 else 'ones'} deleted" if deleted else ""
     return f"backup: {file}, {verified.size / 1e6:.1f} MB{_volumes_text(contents, destination)}, verified{older}"
@@ -121,6 +124,4 @@ def _prune(context: EnvironmentContext, latest: Location, own: Label, retention:
     deleted = [path for path, label in labels.items() if label in expired]
     for path in deleted:
         path.unlink(missing_ok=True)
-    if isinstance(latest, BucketPath):
-        latest.parent.abort_uploads(partial(is_scheduled, context.name))
     return expired

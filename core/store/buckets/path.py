@@ -14,12 +14,13 @@ from core.store.buckets.client import request
 from core.store.buckets.streams import Download, Upload
 from core.store.home import expand_path
 from core.store.keys import open_private_file
-from core.support.errors import NotFound, Refusal
+from core.support.errors import NotFound, Refusal, Trouble
 from core.support.lazy_dataclasses import dataclass
 
 SCHEME = "s3://"
 _BUCKET = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{1,254}")
 _ABANDONED_SECONDS = 86400
+_UPLOAD_RIGHTS = "allow s3:ListBucketMultipartUploads on the bucket, and s3:AbortMultipartUpload in the folder"
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,8 +86,19 @@ class BucketPath:
     def unlink(self, missing_ok: bool = True) -> None:
         request(self, "delete_object", Bucket=self.bucket, Key=self.key)
 
-    def abort_uploads(self, is_own: Callable[[str], object]) -> None:
-        """Abort the multipart uploads that killed processes left in this folder, for names that `is_own` accepts."""
+    def abort_uploads(self, is_own: Callable[[str], object]) -> str:
+        """Abort the multipart uploads that killed processes left in this folder, for names that `is_own` accepts.
+
+        Returns a warning if that fails, else "": it takes rights that no backup needs.
+        """
+        try:
+            self._abort_uploads(is_own)
+        except Trouble as trouble:
+            advice = f"; {_UPLOAD_RIGHTS}" if isinstance(trouble, Refusal) else ""
+            return f"unfinished uploads in {self}, which a store may charge for, stay: {trouble.what}{advice}"
+        return ""
+
+    def _abort_uploads(self, is_own: Callable[[str], object]) -> None:
         answer = request(self, "list_multipart_uploads", Bucket=self.bucket, Prefix=self._prefix)
         for upload in answer.get("Uploads", ()):
             began = upload["Initiated"].timestamp() if "Initiated" in upload else 0
