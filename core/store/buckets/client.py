@@ -41,7 +41,10 @@ def _client(settings: tuple[tuple[str, str], ...], period: int) -> Any:
     if dict(settings).get("AWS_EC2_METADATA_DISABLED", "").lower() != "false":
         # Outside EC2, the address of the instance metadata service belongs to another cloud, or to nobody.
         session.get_component("credential_provider").remove("iam-role")
-    create = partial(session.create_client, "s3", session.get_config_variable("region") or "us-east-1")
+    # botocore knows only AWS_DEFAULT_REGION. The AWS command line prefers AWS_REGION (docs.aws.amazon.com,
+    # "Configuring environment variables for the AWS CLI").
+    region = dict(settings).get("AWS_REGION") or session.get_config_variable("region") or "us-east-1"
+    create = partial(session.create_client, "s3", region)
     client = create(config=_config(None))
     return create(config=_config({})) if is_in_no_proxy_network(client.meta.endpoint_url) else client
 

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from core.store.buckets import streams
+from core.store.buckets import client, streams
 from core.store.buckets.path import BucketPath, new_file
 from core.support.errors import Trouble
 
@@ -48,3 +48,24 @@ def test_a_file_with_too_many_parts_is_given_up(requests: list[tuple[str, int, b
     with pytest.raises(Trouble, match="cannot be larger than"), new_file(FILE) as writing:
         writing.write(bytes(10_000 * SMALL_PART + 1))
     assert max(number for _, number, _ in requests) == 10_000 and requests[-1][0] == "abort_multipart_upload"
+
+
+@pytest.mark.parametrize(
+    ("variables", "region"),
+    [
+        ({"AWS_DEFAULT_REGION": "nbg1"}, "nbg1"),
+        ({"AWS_REGION": "fsn1"}, "fsn1"),
+        ({"AWS_REGION": "fsn1", "AWS_DEFAULT_REGION": "nbg1"}, "fsn1"),
+    ],
+)
+def test_requests_are_signed_for_the_region_of_the_aws_command_line(
+    variables: dict[str, str], region: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    for name in ("AWS_REGION", "AWS_DEFAULT_REGION", "AWS_PROFILE"):
+        monkeypatch.delenv(name, raising=False)
+    login = {"AWS_ACCESS_KEY_ID": "keeper", "AWS_SECRET_ACCESS_KEY": "secret", "AWS_CONFIG_FILE": "/dev/null"}
+    for name, value in (login | variables).items():
+        monkeypatch.setenv(name, value)
+    # Signing a URL sends nothing.
+    signed = client.request(FILE, "generate_presigned_post", Bucket=FILE.bucket, Key=FILE.key)
+    assert f"/{region}/s3/" in signed["fields"]["x-amz-credential"]
