@@ -5,17 +5,21 @@ from __future__ import annotations
 import json
 from collections.abc import Sequence
 from dataclasses import asdict, replace
+from functools import partial
 
 from core.cluster.agent.gondolier_backup.settings import FOLDER, NAME, PROGRAMS, RESTIC, SETTINGS, Settings
 from core.cluster.daemons.duties import program_state
 from core.cluster.spec.blueprint import secret_file, unit_file
+from core.cluster.volumes.host_paths import host_data_paths
 from core.engine.step import Change, Report, Step
 from core.environment.access.cleanup import remove_backup_service
 from core.environment.backups.scheduled.repositories import backups_of, generate_password, password_file, repository_of
 from core.environment.backups.scheduled.savers import Site, nodes_with_data, savers, sites_of
+from core.environment.backups.volume_index import host_path_volume
 from core.environment.context import EnvironmentContext, MachineOwner
 from core.environment.host_context import HostContext
 from core.machines.state import Binary, DesiredState, Directory, Unit, combine, stopped_units
+from core.model.host_data import data_paths, declared_host_paths
 from core.model.phases import Phase
 from core.model.schema.duties import Backups
 from core.providers.http_proxy import proxy_settings
@@ -28,7 +32,7 @@ UNIT = f"{NAME}.service"
 _MODULES = (
     *(
         f"core/cluster/agent/{name}.py"
-        for name in ("gondolier_backup/*", "gondolier_acme/api", "gondolier_acme/settings", "gondolier_alarms/settings")
+        for name in ("gondolier_backup/*", "gondolier_acme/api", "gondolier_acme/settings")
     ),
     "core/support/cron.py",
 )
@@ -43,12 +47,13 @@ def service_steps(context: EnvironmentContext) -> list[Step]:
     return [_removal(site, node) for site in former for node in nodes_with_data(site)]
 
 
-def service_state(context: EnvironmentContext, site: Site, node: Node) -> DesiredState:
+def service_state(context: EnvironmentContext, site: Site, node: Node, host_paths: Sequence[str]) -> DesiredState:
     """The desired state of the service on a machine. Raises `Unknown` until its repository has a password."""
     if not password_file(context.keys, site.component).exists():
         raise Unknown(f"the password of the backups of {site.component}")
     owner, program = _owner(site), program_state(PROGRAMS, _MODULES)
-    settings = secret_file(SETTINGS, f"{json.dumps(asdict(_settings(context, site, node)), indent=2)}\n".encode())
+    fields = asdict(_settings(context, site, node, host_paths))
+    settings = secret_file(SETTINGS, f"{json.dumps(fields, indent=2)}\n".encode())
     unit = unit_file(UNIT, programs=PROGRAMS, proxy=proxy_settings(owner.http_proxy, owner.no_proxy))
     service = DesiredState(
         packages=PACKAGES,
@@ -64,8 +69,9 @@ def _owner(site: Site) -> MachineOwner:
     return site.host if isinstance(site, HostContext) else site.blueprint.cluster
 
 
-def _settings(context: EnvironmentContext, site: Site, node: Node) -> Settings:
-    backups = backups_of(context.declared)
+def _settings(context: EnvironmentContext, site: Site, node: Node, host_paths: Sequence[str]) -> Settings:
+    backups, is_host = backups_of(context.declared), isinstance(site, HostContext)
+    volumes = (host_path_volume(site.component, node.name, path, on_docker_host=is_host) for path in host_paths)
     return Settings(
         environment=context.name,
         identity=context.store.environments.require(context.name).id,
@@ -77,6 +83,7 @@ def _settings(context: EnvironmentContext, site: Site, node: Node) -> Settings:
         keep=backups.keep,
         days=backups.days,
         rehearse=backups.rehearse or "",
+        host_paths={volume.name: volume.directory for volume in volumes},
         claims=_docker_volumes(site),
         machines=tuple(other.name for other in nodes_with_data(site)),
     )
@@ -87,14 +94,28 @@ def _docker_volumes(site: Site) -> tuple[str, ...]:
     return tuple(sorted({claim for application in applications for claim in application.claims}))
 
 
+async def _host_paths(context: EnvironmentContext, site: Site) -> list[str]:
+    if isinstance(site, HostContext):
+        return data_paths(declared_host_paths(context.environment, site.component))
+    return await host_data_paths(site)
+
+
 def _installation(context: EnvironmentContext, site: Site, node: Node) -> Step:
+    paths: list[str] = []
+
+    async def probe() -> Sequence[Change]:
+        paths[:] = await _host_paths(context, site)
+        return await step.probe()
+
     async def apply(changes: Sequence[Change], report: Report) -> None:
         generate_password(context.keys, site.component)
         await step.apply(changes, report)
 
     title = f"backups from {node.name} {_describe(backups_of(context.declared))}"
-    step = site.state_step(Phase.BACKUP_AGENT, title, node, lambda: service_state(context, site, node), deadline=600)
-    return replace(step, apply=apply)
+    step = site.state_step(
+        Phase.BACKUP_AGENT, title, node, partial(service_state, context, site, node, paths), deadline=600
+    )
+    return replace(step, probe=probe, apply=apply)
 
 
 def _describe(backups: Backups) -> str:
