@@ -154,7 +154,7 @@ class TeamBackend(BaseBackend):
     def transfer(self) -> TransferApi:
         from core.remote.routing.maintenance import AllTransfer
 
-        return AllTransfer(self._router, self._local.transfer, self._remote_files)
+        return AllTransfer(self._router, self._local.transfer, self._remote_files, self._remote)
 
     @cached_property
     def restores(self) -> RestoresApi:

@@ -211,6 +211,7 @@ CALLS: Mapping[str, Mapping[str, Call]] = {
         "backup": raises(Refusal, "lab", NO_FILE, passphrase, ignore),
         "request_backup": raises(Refusal, "lab", ignore),
         "import_": raises(Refusal, Path(__file__), passphrase, ignore),
+        "rehearse": raises(Refusal, Path(__file__), passphrase, ignore),
         "backups": succeeds([Path(__file__)]),
     },
     "backups": {

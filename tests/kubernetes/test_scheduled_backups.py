@@ -248,7 +248,7 @@ def test_one_command_brings_everything_back_on_another_machine(site: Site, ledge
 def test_a_rehearsal_fails_for_a_volume_that_was_damaged_before_it_was_saved(site: Site, ledger: Ledger) -> None:
     lab, database = site.home("borrowed"), site.shell("crictl ps --quiet --name postgresql")
     print(lab.run("backups", FOLDER, "--rehearse"))
-    assert "postgresql started from the backup of" in lab.run("status", "site")
+    assert "PostgreSQL started from the backup of" in lab.run("status", "site")
 
     site.shell(f"echo damaged > $(find {TABLES} -maxdepth 2 -name PG_VERSION)")
     backup = site.next_backup("of the damaged volume")

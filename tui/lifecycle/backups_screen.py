@@ -13,6 +13,7 @@ from typing import ClassVar
 
 from textual.binding import Binding, BindingType
 
+from core.api.home.backups import server_refusal
 from core.api.home.prompts import known_passphrase
 from core.api.local.files import BucketPath, Location, expand_location, location
 from core.api.status import EnvironmentStatus
@@ -66,10 +67,11 @@ class BackupsScreen(ListPage[SavedState], inherit_bindings=True):
 
     NAME = "backups"
     KEYS = (
-        ("n", "New backup"),
+        ("n", "New"),
         ("v", "Verify"),
+        ("t", "Rehearse"),
         ("R", "Restore"),
-        ("a", "Add a directory"),
+        ("a", "Directory"),
         ("enter", "Details"),
         ("esc", "Back"),
     )
@@ -79,6 +81,7 @@ class BackupsScreen(ListPage[SavedState], inherit_bindings=True):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("n", "back_up", "Make a backup", id="backups.new"),
         Binding("v", "verify", "Verify", id="backups.verify"),
+        Binding("t", "rehearse", "Rehearse a restore", id="backups.rehearse"),
         Binding("R", "restore", "Restore", id="backups.restore"),
         Binding("a", "add", "Also list the backups in another directory", id="backups.add"),
     ]
@@ -119,6 +122,9 @@ class BackupsScreen(ListPage[SavedState], inherit_bindings=True):
     def action_verify(self) -> None:
         self.with_marked("Verify", self._verify)
 
+    def action_rehearse(self) -> None:
+        self.with_one("Rehearse", self._rehearse)
+
     def action_restore(self) -> None:
         self.with_one("Restore", self._restore_from)
 
@@ -148,6 +154,22 @@ class BackupsScreen(ListPage[SavedState], inherit_bindings=True):
         listed = replace(saved, problem="", verified=False)
         self._verified[listed] = replace(saved, problem=problem, verified=True)
         return self._verified[listed]
+
+    async def _rehearse(self, saved: SavedState) -> None:
+        if self._is_on_server:
+            raise server_refusal(self._environment)
+        if saved.is_snapshot:
+            raise Refusal("a snapshot has no volumes", fix="choose a backup")
+        text = "Starts each application on a copy of its volumes, without a network. Production keeps running."
+        question = Question(f"Rehearse {saved.path.name}", [(text, "text")], "Rehearse")
+        if (values := await ask(self, question, [PASSPHRASE])) is None:
+            return
+        show_wait(f"rehearsing {saved.path.name}")
+        passphrase = known_passphrase(str(values.get("passphrase", "")))
+        rehearsed = await self.shared.backend().transfer.rehearse(saved.path, passphrase, lambda *_: None)
+        show_wait("")
+        title = f"The rehearsal of {saved.path.name} has {'passed' if rehearsed.passed else 'not passed'}"
+        await show_sentences(self, title, ["\n".join(rehearsed.lines)])
 
     async def _restore_from(self, saved: SavedState) -> None:
         if await self._restore(saved.path):

@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING, Literal, Protocol
 
 from core.api.home.foreground import Outcome
 from core.api.home.printer import Printer
 from core.api.home.prompts import Passphrase
 from core.api.home.reports import Report
 from core.engine.cost import Cost
+from core.support.errors import Refusal
 
 if TYPE_CHECKING:
     from core.store.buckets.path import Location
@@ -97,6 +98,50 @@ class Snapshot:
     size: int | None = None
 
 
+@dataclass(frozen=True, slots=True)
+class RehearsedApplication:
+    """An application, or a volume without one. `message` is a sentence; `log` is empty if it has started."""
+
+    application: str
+    component: str
+    machine: str
+    volumes: tuple[str, ...]
+    result: Literal["started", "failed", "skipped"]
+    message: str
+    log: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class RehearsedBackup:
+    """The rehearsal of the backup that was written at `time`."""
+
+    file: Location
+    environment: str
+    time: float
+    applications: tuple[RehearsedApplication, ...]
+    simulated: bool = False
+
+    @property
+    def passed(self) -> bool:
+        """Whether an application has started, and none has failed."""
+        results = {application.result for application in self.applications}
+        return "started" in results and "failed" not in results
+
+    @property
+    def lines(self) -> list[str]:
+        """A sentence for each application, with its log below."""
+        lines = []
+        for each in self.applications:
+            lines += [f"{each.component}: {each.message}", *(f"    {line}" for line in each.log.splitlines())]
+        return lines + ["the applications are simulated, and have read none of the data"] * self.simulated
+
+
+def server_refusal(environment: str) -> Refusal:
+    """Why the backups of a server's environment cannot be rehearsed on request."""
+    fix = "set `backups.rehearse` in its document, and its machines do it on a schedule"
+    return Refusal("a server does not rehearse on request", where=environment, fix=fix)
+
+
 class BackupsApi(Protocol):
     """What is known of an environment's backups and snapshots without asking a machine.
 
@@ -147,6 +192,15 @@ class TransferApi(Protocol):
 
     async def backups(self, paths: Sequence[Location], passphrase: Passphrase | None = None) -> Sequence[BackupFile]:
         """These files and the backups in these directories, newest first; with a passphrase, each is verified."""
+        ...
+
+    async def rehearse(self, place: Location, passphrase: Passphrase, report: Report) -> RehearsedBackup:
+        """Start the applications on copies of the volumes of a backup, or of the newest one in a directory.
+
+        Raises:
+            Refusal: the backup is damaged, has no volumes, or is that of a server's environment.
+            Trouble: a machine cannot be used.
+        """
         ...
 
 

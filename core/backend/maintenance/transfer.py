@@ -7,8 +7,9 @@ import shlex
 from collections.abc import Sequence
 from contextlib import AbstractContextManager, nullcontext
 
-from core.api.home.backups import BackupFile, BackupLabel, WrittenBackup
+from core.api.home.backups import BackupFile, BackupLabel, RehearsedBackup, WrittenBackup
 from core.api.home.prompts import Passphrase
+from core.backend.maintenance import rehearsals
 from core.backend.records import Records
 from core.engine.lock import hold_lock
 from core.engine.step import Report
@@ -129,6 +130,9 @@ class Transfer:
                 if backup.label and not backup.problem:
                     record_verified(self._store, backup.label, backup.contents)
         return [backup_file(backup) for backup in backups]
+
+    async def rehearse(self, place: Location, passphrase: Passphrase, report: Report) -> RehearsedBackup:
+        return await rehearsals.rehearse(self._records, place, passphrase, report)
 
     async def _claim(self, name: str, report: Report) -> None:
         if (document := self._store.environments.require(name).document) is None:

@@ -13,7 +13,8 @@ import click
 from core.api.team.interface import SNAPSHOT_PREFIX
 from core.cli.backups.locations import LocationType
 from core.cli.backups.passphrase import passphrase_option, read_passphrase
-from core.cli.output import columns, say
+from core.cli.backups.rehearsal import print_rehearsal
+from core.cli.output import columns, print_progress, say
 from core.cli.running import FAILED, json_option, print_json, print_result, run, stop
 
 if TYPE_CHECKING:
@@ -34,17 +35,31 @@ _MOST_NAMES = 3
     type=LocationType(exists=True, dir_okay=True, on_server=True),
 )
 @click.option("--verify", is_flag=True, help="Decrypt each file, and check its snapshots, keys and volumes.")
+@click.option("--rehearse", is_flag=True, help="Start the applications on copies of the volumes, beside the live ones.")
 @click.option("--fetch", metavar="FILE", type=LocationType(), help="Save one backup of the server to a new file.")
 @passphrase_option
 @json_option
 def backups(
-    places: tuple[Location, ...], verify: bool, fetch: Location | None, passphrase_file: Path | None, as_json: bool
+    places: tuple[Location, ...],
+    *,
+    verify: bool,
+    rehearse: bool,
+    fetch: Location | None,
+    passphrase_file: Path | None,
+    as_json: bool,
 ) -> None:
     """List backups, the newest first; only --verify needs their passphrase.
 
     A directory may be s3://BUCKET/FOLDER. server:ENVIRONMENT has an environment's backups on the server, and server:
     those of the server itself. Exits with 1 if a file has a problem, or if there is none to verify.
     """
+    if rehearse:
+        if len(places) != 1 or verify or fetch is not None:
+            raise click.UsageError("--rehearse takes one backup or directory, and neither --verify nor --fetch")
+        known = partial(read_passphrase, passphrase_file, new=False)
+        rehearsed = run(lambda backend: backend.transfer.rehearse(places[0], known, print_progress))
+        print_rehearsal(rehearsed, as_json=as_json)
+        return
     on_server = [place for place in places if str(place).startswith(SNAPSHOT_PREFIX)]
     if fetch is not None:
         if len(places) != 1 or not on_server or verify:

@@ -52,6 +52,11 @@ class UnlockedExport:
         with self._open() as archive, archive.open(name) as content:
             yield content
 
+    def size_of(self, name: str) -> int:
+        """The bytes of a volume's archive."""
+        with self._open() as archive:
+            return archive.getinfo(name).file_size
+
     def read(self, name: str) -> bytes:
         """A member's content, all at once."""
         with self.member(name) as content:

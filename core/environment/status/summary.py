@@ -9,6 +9,7 @@ from dataclasses import replace
 from core.api.health import NOT_CHECKED, with_health
 from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus
 from core.environment.backups.freshness import backup_conditions
+from core.environment.backups.rehearsals.condition import rehearsal_conditions
 from core.environment.backups.scheduled.machine_status import read_statuses, schedule_conditions
 from core.environment.context import EnvironmentContext
 from core.environment.kinds import KINDS
@@ -81,6 +82,7 @@ async def _observed(context: EnvironmentContext, record: EnvironmentRecord) -> E
         probes, gather_evidence(context), read_statuses(context), gather_data(context)
     )
     parts = [with_data(context, part, data.get(part.name, ()), statuses) for part in parts]
+    conditions += rehearsal_conditions(context.store, context.environment, statuses)
     declared = replace(declared, conditions=(*conditions, *schedule_conditions(context, statuses, time.time())))
     return replace(declared, components=with_evidence(parts, evidence, context.name), taken=time.time())
 

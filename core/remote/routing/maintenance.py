@@ -8,7 +8,15 @@ from dataclasses import replace
 from pathlib import Path
 
 from core.api.home.artifacts import ArtifactsApi, BundleOptions
-from core.api.home.backups import BackupFile, BackupsApi, RestorePoint, RestoresApi, TransferApi
+from core.api.home.backups import (
+    BackupFile,
+    BackupsApi,
+    RehearsedBackup,
+    RestorePoint,
+    RestoresApi,
+    TransferApi,
+    server_refusal,
+)
 from core.api.home.orphans import Orphan, OrphansApi
 from core.api.home.prompts import Passphrase
 from core.api.home.trash import TrashApi, TrashListing
@@ -22,7 +30,7 @@ from core.remote.parts.environments import ServerEnvironments
 from core.remote.parts.files import ServerFiles
 from core.remote.routing.places import Places, Router
 from core.store.buckets.path import Location
-from core.support.errors import Refusal
+from core.support.errors import NotFound, Refusal
 
 
 class AllBackups:
@@ -38,13 +46,25 @@ class AllBackups:
 class AllTransfer:
     """Implements `TransferApi`."""
 
-    def __init__(self, router: Router, local: TransferApi, remote: ServerFiles) -> None:
+    def __init__(
+        self, router: Router, local: TransferApi, remote: ServerFiles, environments: ServerEnvironments
+    ) -> None:
         self.export = router.call(local.export, remote.export)
         self.backup = router.call(local.backup, remote.backup)
         self.request_backup = router.call(local.request_backup, remote.request_backup)
         # Always local: an environment reaches the server only by a move.
         self.import_ = local.import_
-        self._local, self._remote = local, remote
+        self._environments, self._local, self._remote = environments, local, remote
+
+    async def rehearse(self, place: Location, passphrase: Passphrase, report: Report) -> RehearsedBackup:
+        if str(place).startswith(SNAPSHOT_PREFIX):
+            raise server_refusal(str(place).removeprefix(SNAPSHOT_PREFIX).partition("/")[0])
+        try:
+            return await self._local.rehearse(place, passphrase, report)
+        except NotFound as missing:
+            if missing.where in (await self._environments.overview()).environments:
+                raise server_refusal(missing.where) from None
+            raise
 
     async def backups(self, paths: Sequence[Location], passphrase: Passphrase | None = None) -> Sequence[BackupFile]:
         """The backups at local and server paths, newest first. The server verifies its own with its own passphrase."""

@@ -121,6 +121,7 @@ def test_the_list_of_commands_is_complete() -> None:
         "environment/access/cleanup.py": 3,
         "environment/backups/scheduled/requesting.py": 2,
         "environment/alerts/marks.py": 1,
+        "environment/backups/rehearsals/running.py": 1,
         "environment/backups/volumes/freezing.py": 3,
         "environment/backups/volumes/restore_steps.py": 1,
         "environment/steps/docker_images.py": 2,

@@ -8,7 +8,15 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from core.api.home.backups import BackupFile, LastBackup, RestorePoint, Snapshot, WrittenBackup
+from core.api.home.backups import (
+    BackupFile,
+    LastBackup,
+    RehearsedApplication,
+    RehearsedBackup,
+    RestorePoint,
+    Snapshot,
+    WrittenBackup,
+)
 from core.api.home.foreground import Outcome
 from core.api.home.losses import Consent, Loss, NotAccepted, loss_lines
 from core.api.home.orders import Order
@@ -62,6 +70,7 @@ class FakeFiles:
     known: FakeBackups
     files: list[BackupFile] = field(default_factory=list)
     losses: tuple[Loss, ...] = ()
+    rehearsed: tuple[RehearsedApplication, ...] = ()
 
     async def export(self, environment: str, file: Location, passphrase: Passphrase) -> str:
         raise Refusal("the console does this as an order")
@@ -85,6 +94,11 @@ class FakeFiles:
             return files
         wrong = "" if await passphrase() == PASSPHRASE else "the passphrase is wrong"
         return [replace(file, problem=wrong or self.known.problems.get(file.path.name, "")) for file in files]
+
+    async def rehearse(self, place: Location, passphrase: Passphrase, report: Report) -> RehearsedBackup:
+        await self.restore_point(place, passphrase)
+        self.record("rehearse", place.name)
+        return RehearsedBackup(place, "lab", 0, self.rehearsed)
 
     async def restore_point(self, file: Location, passphrase: Passphrase, *, with_volumes: bool = True) -> RestorePoint:
         if any(snapshot.path == file for snapshot in self.known.snapshot_list):

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from core.api.home.backups import BackupFile, BackupLabel, Snapshot
+from core.api.home.backups import BackupFile, BackupLabel, RehearsedApplication, Snapshot
 from core.api.home.losses import Loss
 from core.api.home.orders import Order
 from core.api.home.trash import TrashListing
@@ -54,6 +54,21 @@ async def test_the_table_lists_and_verifies_what_belongs_to_the_environment(cons
         await see(driven, "one at a time, 3 are marked")
         await driven.resize(160, 24)
         assert "\x1b" not in await see(driven, "[red]")
+
+
+async def test_a_backup_is_rehearsed_and_a_snapshot_is_not(console: Open, fake: FakeBackend) -> None:
+    failed = RehearsedApplication("db", "alpha", "kube-1", ("data",), "failed", "db did not start", "PANIC: [torn]")
+    fake.transfer.rehearsed = (failed,)
+    async with console(SMALL, first=LAB) as driven:
+        await run_command(driven, "backups")
+        await see(driven, "48.0 MB", "t Rehearse")
+        await driven.press("t")
+        await answer(driven, "Rehearse lab.backup", *PASSPHRASE)
+        await see(driven, "lab.backup has not passed", "alpha: db did not start", "PANIC: [torn]")
+        await driven.press("escape")
+        await see(driven, "t Rehearse")
+        await driven.press("down", "t")
+        await see(driven, "a snapshot has no volumes")
 
 
 async def test_a_passphrase_is_masked_typed_twice_and_kept_as_typed(

@@ -11,6 +11,7 @@ from pathlib import Path
 from .freezing import Freezer
 from .node import Node
 from .parts import Part
+from .rehearsal import rehearse_newest
 from .repository import Writer
 from .restic import Restic
 from .saving import Saver
@@ -88,4 +89,4 @@ class ThisMachine:
         self._writer.forget(snapshots, prune=prune)
 
     def rehearse(self) -> list[Rehearsal]:
-        return []
+        return rehearse_newest(self._settings, self._restic)

@@ -82,6 +82,9 @@ class Service:
         place = hashlib.sha256(f"{settings.identity} {settings.repository.url}".encode()).hexdigest()[:12]
         stored, now = decode_status(machine.read(STATUS)), machine.now()
         self.status = stored if stored and stored.repository == place else Status(repository=place, rehearsed=now)
+        if not settings.rehearse:
+            # Nothing would ever replace a failed one.
+            self.status = replace(self.status, rehearsals=())
         self._is_in_doubt = self.status.running or bool(self.status.failure)
         self._failures, self._failing, self._retry, self._published = 0, 0, 0.0, -math.inf
         self._tidy, self._refusals = math.inf, 0
@@ -201,7 +204,7 @@ class Service:
         try:
             rehearsals = self._machine.rehearse()
         except OSError as error:
-            rehearsals = [Rehearsal("", self.status.saved, now, str(error))]
+            rehearsals = [Rehearsal("the applications", self.status.saved, now, str(error))]
         self._update(rehearsals=tuple(rehearsals))
 
     def _next(self, after: float) -> int:

@@ -46,7 +46,7 @@ class Settings:
     `role` says where the machine's data is: a `control-plane` has etcd, and may have claims like any other `node`.
     `host_paths` are the declared ones that applications write to, by their names as volumes. `claims` are the names
     of the Docker volumes that applications declare.
-    `machines` are all of the component that run the service.
+    `machines` are all of the component that run the service. `applications` are those of a Docker host, for rehearsals.
     """
 
     environment: str
@@ -62,6 +62,7 @@ class Settings:
     host_paths: dict[str, str] = field(default_factory=dict)
     claims: tuple[str, ...] = ()
     machines: tuple[str, ...] = ()
+    applications: dict[str, JSON] | None = field(default=None, repr=False)
 
 
 def from_fields(record: type[_Record], fields: JSON) -> _Record:

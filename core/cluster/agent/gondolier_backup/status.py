@@ -13,12 +13,19 @@ LATE_SECONDS, LATE_WHILE_RUNNING_SECONDS = 15 * 60, 6 * 3600
 
 @dataclass(frozen=True)
 class Rehearsal:
-    """Whether an application has started on its data from the backup of `backup`; `problem` is empty if it has."""
+    """Whether an application has started on its data from the backup of `backup`; `problem` is empty if it has.
+
+    One that is `skipped` could not be judged, and `problem` says why. `log` has the last lines of one that has not
+    started, without secrets.
+    """
 
     application: str
     backup: float
     time: float
     problem: str = ""
+    skipped: bool = False
+    volumes: tuple[str, ...] = ()
+    log: str = ""
 
 
 @dataclass(frozen=True)

@@ -13,6 +13,7 @@ from core.cluster.spec.blueprint import secret_file, unit_file
 from core.cluster.volumes.host_paths import host_data_paths
 from core.engine.step import Change, Report, Step
 from core.environment.access.cleanup import remove_backup_service
+from core.environment.backups.rehearsals.declared import declared_applications
 from core.environment.backups.scheduled.repositories import backups_of, generate_password, password_file, repository_of
 from core.environment.backups.scheduled.savers import Site, nodes_with_data, savers, sites_of
 from core.environment.backups.volume_index import host_path_volume
@@ -86,6 +87,7 @@ def _settings(context: EnvironmentContext, site: Site, node: Node, host_paths: S
         host_paths={volume.name: volume.directory for volume in volumes},
         claims=_docker_volumes(site),
         machines=tuple(other.name for other in nodes_with_data(site)),
+        applications=declared_applications(site.host) if backups.rehearse and isinstance(site, HostContext) else None,
     )
 
 
