@@ -35,6 +35,7 @@ PLAIN_FORMAT = 2
 _FIRST_LINE = re.compile(rf"{NAME} (\d+) (\d+) ([0-9a-f]{{64}})\n".encode())
 _MAX_FIRST_LINE, _MAX_LABEL = 128, 1 << 16
 _COPY_AGAIN = "copy it again"
+WRONG_PASSPHRASE = "the passphrase is wrong"
 
 Opener = Callable[[], AbstractContextManager[ZipFile]]
 """Opens a file's archive for reading."""
@@ -196,7 +197,7 @@ def unlock(export: ExportFile, passphrase: str) -> Opener:
             start = file.tell()
             Unsealer(file, key).authenticate()
     except WrongPassphrase:
-        raise Refusal("the passphrase is wrong", fix="use the one that the file was exported with") from None
+        raise Refusal(WRONG_PASSPHRASE, fix="use the one that the file was exported with") from None
     except Damaged as error:
         raise _damaged(str(error)) from None
     return partial(_open_archive, export.path, start, key)

@@ -1,15 +1,21 @@
-"""Requests to an S3 store. Endpoint, authority and credentials are botocore's: `AWS_*` variables and `~/.aws`."""
+"""Requests to an S3 store, with a `StoreLogin` or else with botocore's settings: `AWS_*` variables and `~/.aws`."""
 
 from __future__ import annotations
 
 import os
+import tempfile
 import time
+import weakref
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
+from dataclasses import field
 from functools import lru_cache, partial
+from pathlib import Path
 from typing import Any
 
 from core.support.errors import NotFound, Refusal, Trouble
+from core.support.lazy_dataclasses import dataclass
+from core.support.scratch import scratch_directory
 
 _CLIENT_SECONDS = 300
 """The seconds after which a long-running process reads the configuration again."""
@@ -18,7 +24,19 @@ _ENDPOINT = "check AWS_ENDPOINT_URL, or `endpoint_url` in ~/.aws/config"
 _DENIALS = ("403", "AccessDenied", "InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken")
 
 
-def request(where: object, operation: str, **parameters: object) -> Any:
+@dataclass(frozen=True, slots=True)
+class StoreLogin:
+    """All that a request needs. `ca` is PEM; without it, the usual authorities are trusted."""
+
+    endpoint: str
+    region: str
+    ca: str = field(repr=False)
+    access_key_id: str = field(repr=False)
+    secret_access_key: str = field(repr=False)
+    token: str = field(default="", repr=False)
+
+
+def request(where: object, operation: str, login: StoreLogin | None = None, **parameters: object) -> Any:
     """The answer to one of botocore's operations on the place `where`.
 
     Raises:
@@ -26,16 +44,35 @@ def request(where: object, operation: str, **parameters: object) -> Any:
         Refusal: the bucket or the credentials are wrong.
         Trouble: the store fails, or does not answer.
     """
-    settings = tuple(sorted((name, value) for name, value in os.environ.items() if name.startswith("AWS_")))
+    with translating(where, login):
+        return getattr(_client_of(login) if login else _configured()[1], operation)(**parameters)
+
+
+def configured_login(where: object) -> StoreLogin:
+    """The login that botocore's settings amount to, for another program. Raises as `request` does."""
+    from botocore.exceptions import NoCredentialsError
+
     with translating(where):
-        return getattr(_client(settings, int(time.time() / _CLIENT_SECONDS)), operation)(**parameters)
+        session, client = _configured()
+        if (credentials := session.get_credentials()) is None:
+            raise NoCredentialsError
+        key, bundle = credentials.get_frozen_credentials(), session.get_config_variable("ca_bundle")
+    try:
+        authority = Path(bundle).read_text(encoding="utf-8", errors="replace") if bundle else ""
+    except OSError as error:
+        raise Refusal(f"the store's authority cannot be read: {error.strerror}", where=bundle) from error
+    store = client.meta
+    return StoreLogin(store.endpoint_url, store.region_name, authority, key.access_key, key.secret_key, key.token or "")
+
+
+def _configured() -> tuple[Any, Any]:
+    settings = tuple(sorted((name, value) for name, value in os.environ.items() if name.startswith("AWS_")))
+    return _session_and_client(settings, int(time.time() / _CLIENT_SECONDS))
 
 
 @lru_cache(maxsize=1)
-def _client(settings: tuple[tuple[str, str], ...], period: int) -> Any:
+def _session_and_client(settings: tuple[tuple[str, str], ...], period: int) -> tuple[Any, Any]:
     import botocore.session
-
-    from core.support.proxies import is_in_no_proxy_network
 
     session = botocore.session.get_session()
     if dict(settings).get("AWS_EC2_METADATA_DISABLED", "").lower() != "false":
@@ -43,8 +80,35 @@ def _client(settings: tuple[tuple[str, str], ...], period: int) -> Any:
         session.get_component("credential_provider").remove("iam-role")
     # botocore knows only AWS_DEFAULT_REGION. The AWS command line prefers AWS_REGION (docs.aws.amazon.com,
     # "Configuring environment variables for the AWS CLI").
-    region = dict(settings).get("AWS_REGION") or session.get_config_variable("region") or "us-east-1"
-    create = partial(session.create_client, "s3", region)
+    return session, _client(session, dict(settings).get("AWS_REGION") or session.get_config_variable("region"))
+
+
+@lru_cache(maxsize=8)
+def _client_of(login: StoreLogin) -> Any:
+    """A client that no profile and no `AWS_*` variable can lead to another store, or give other credentials."""
+    import botocore.session
+
+    nothing, no_file = (None, None, None, None), (None, None, os.devnull, None)
+    session = botocore.session.Session({"profile": nothing, "config_file": no_file, "credentials_file": no_file})
+    session.set_credentials(login.access_key_id, login.secret_access_key, login.token or None)
+    files = ExitStack()
+    client = _client(session, login.region, endpoint_url=login.endpoint, verify=_authority_file(login.ca, files))
+    weakref.finalize(client, files.close)
+    return client
+
+
+def _authority_file(pem: str, files: ExitStack) -> str | bool:
+    """botocore's `verify`, which takes an authority only as a file."""
+    if not pem:
+        return True
+    (file := files.enter_context(scratch_directory(Path(tempfile.gettempdir()))) / "store.crt").write_bytes(pem.encode())
+    return str(file)
+
+
+def _client(session: Any, region: str | None, **settings: object) -> Any:
+    from core.support.proxies import is_in_no_proxy_network
+
+    create = partial(session.create_client, "s3", region or "us-east-1", **settings)
     client = create(config=_config(None))
     return create(config=_config({})) if is_in_no_proxy_network(client.meta.endpoint_url) else client
 
@@ -65,8 +129,8 @@ def _config(proxies: dict[str, str] | None) -> Any:
 
 
 @contextmanager
-def translating(where: object) -> Iterator[None]:
-    """Turn botocore's errors into ours."""
+def translating(where: object, login: StoreLogin | None = None) -> Iterator[None]:
+    """Turn botocore's errors into ours; a `login` is a document's."""
     from botocore import exceptions as errors
 
     place = str(where)
@@ -77,13 +141,14 @@ def translating(where: object) -> Iterator[None]:
     except (errors.NoCredentialsError, errors.PartialCredentialsError) as error:
         raise Refusal("there are no credentials for the store", where=place, fix=_CREDENTIALS) from error
     except errors.SSLError as error:
-        fix = "name the store's certificate authority in AWS_CA_BUNDLE"
+        fix = f"name the store's certificate authority in {'`backups.ca`' if login else 'AWS_CA_BUNDLE'}"
         raise Trouble(f"the store is not trusted: {error.kwargs.get('error')}", where=place, fix=fix) from error
     except errors.ProxyConnectionError as error:
         fix = "correct HTTPS_PROXY, or list the store in NO_PROXY"
         raise Trouble("the proxy does not lead to the store", where=place, fix=fix) from error
     except (errors.ConnectionError, errors.HTTPClientError, errors.IncompleteReadError) as error:
-        raise Trouble(f"the store does not answer: {error}", where=place, fix=_ENDPOINT) from error
+        fix = "check `backups.endpoint`" if login else _ENDPOINT
+        raise Trouble(f"the store does not answer: {error}", where=place, fix=fix) from error
     except (errors.BotoCoreError, ValueError) as error:
         raise Refusal(f"the store's settings cannot be used: {error}", where=place) from error
 

@@ -7,10 +7,11 @@ import re
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from dataclasses import field
 from pathlib import Path, PurePosixPath
-from typing import BinaryIO, Literal, cast
+from typing import Any, BinaryIO, Literal, cast
 
-from core.store.buckets.client import request
+from core.store.buckets.client import StoreLogin, request
 from core.store.buckets.streams import Download, Upload
 from core.store.home import expand_path
 from core.store.keys import open_private_file
@@ -29,12 +30,13 @@ class BucketPath:
 
     bucket: str
     key: str = ""
+    login: StoreLogin | None = field(default=None, repr=False, compare=False)
 
     def __str__(self) -> str:
         return f"{SCHEME}{self.bucket}/{self.key}".rstrip("/")
 
     def __truediv__(self, name: str) -> BucketPath:
-        return BucketPath(self.bucket, f"{self._prefix}{name}")
+        return BucketPath(self.bucket, f"{self._prefix}{name}", self.login)
 
     @property
     def name(self) -> str:
@@ -46,11 +48,14 @@ class BucketPath:
 
     @property
     def parent(self) -> BucketPath:
-        return BucketPath(self.bucket, self.key.rpartition("/")[0])
+        return BucketPath(self.bucket, self.key.rpartition("/")[0], self.login)
 
     @property
     def _prefix(self) -> str:
         return f"{self.key}/" if self.key else ""
+
+    def _request(self, operation: str, **parameters: object) -> Any:
+        return request(self, operation, self.login, Bucket=self.bucket, **parameters)
 
     def absolute(self) -> BucketPath:
         return self
@@ -58,33 +63,41 @@ class BucketPath:
     def exists(self) -> bool:
         """Whether there is a file of this name."""
         try:
-            return bool(self.key and request(self, "head_object", Bucket=self.bucket, Key=self.key))
+            return bool(self.key and self._request("head_object", Key=self.key))
         except NotFound:
             return False
 
     def is_dir(self) -> bool:
-        request(self, "list_objects_v2", Bucket=self.bucket, Prefix=self._prefix, MaxKeys=1)
+        self._request("list_objects_v2", Prefix=self._prefix, MaxKeys=1)
         return True
 
     def size(self) -> int:
-        return int(request(self, "head_object", Bucket=self.bucket, Key=self.key)["ContentLength"])
+        return int(self._request("head_object", Key=self.key)["ContentLength"])
 
     def files(self) -> Iterator[BucketPath]:
         """The files directly in this folder."""
+        keys = (entry["Key"] for page in self._pages() for entry in page.get("Contents", ()))
+        return (BucketPath(self.bucket, key, self.login) for key in keys if not key.endswith("/"))
+
+    def folders(self) -> Iterator[BucketPath]:
+        """The folders directly in this folder."""
+        prefixes = (entry["Prefix"] for page in self._pages() for entry in page.get("CommonPrefixes", ()))
+        return (BucketPath(self.bucket, prefix.rstrip("/"), self.login) for prefix in prefixes)
+
+    def _pages(self) -> Iterator[Any]:
         following: dict[str, str] = {}
         while True:
-            page = request(self, "list_objects_v2", Bucket=self.bucket, Prefix=self._prefix, Delimiter="/", **following)
-            keys = (entry["Key"] for entry in page.get("Contents", ()))
-            yield from (BucketPath(self.bucket, key) for key in keys if not key.endswith("/"))
+            page = self._request("list_objects_v2", Prefix=self._prefix, Delimiter="/", **following)
+            yield page
             if not page.get("IsTruncated"):
                 return
             following = {"ContinuationToken": page["NextContinuationToken"]}
 
     def open(self, mode: Literal["rb"]) -> io.BufferedReader:
-        return io.BufferedReader(Download(str(self), self.bucket, self.key))
+        return io.BufferedReader(Download(str(self), self.bucket, self.key, self.login))
 
     def unlink(self, missing_ok: bool = True) -> None:
-        request(self, "delete_object", Bucket=self.bucket, Key=self.key)
+        self._request("delete_object", Key=self.key)
 
     def abort_uploads(self, is_own: Callable[[str], object]) -> str:
         """Abort the multipart uploads that killed processes left in this folder, for names that `is_own` accepts.
@@ -99,12 +112,12 @@ class BucketPath:
         return ""
 
     def _abort_uploads(self, is_own: Callable[[str], object]) -> None:
-        answer = request(self, "list_multipart_uploads", Bucket=self.bucket, Prefix=self._prefix)
+        answer = self._request("list_multipart_uploads", Prefix=self._prefix)
         for upload in answer.get("Uploads", ()):
             began = upload["Initiated"].timestamp() if "Initiated" in upload else 0
             if is_own(upload["Key"].removeprefix(self._prefix)) and time.time() - began > _ABANDONED_SECONDS:
                 names = {name: upload[name] for name in ("Key", "UploadId")}
-                request(self, "abort_multipart_upload", Bucket=self.bucket, **names)
+                self._request("abort_multipart_upload", **names)
 
 
 Location = Path | BucketPath
@@ -148,6 +161,12 @@ def files_in(directory: Location) -> list[Location]:
     return sorted(files, key=lambda file: file.name)
 
 
+def folders_in(directory: Location) -> list[Location]:
+    """The directories directly in a directory, by name."""
+    folders = directory.folders() if isinstance(directory, BucketPath) else filter(Path.is_dir, directory.iterdir())
+    return sorted(folders, key=lambda folder: folder.name)
+
+
 def is_directory(place: Location) -> bool:
     """Whether a location is a directory. In a bucket, every key that is not a file counts as one."""
     return not (isinstance(place, BucketPath) and place.exists()) and place.is_dir()
@@ -164,7 +183,7 @@ def new_file(file: Location) -> Iterator[BinaryIO]:
         with open_private_file(file) as local:
             yield local
         return
-    upload = Upload(str(file), file.bucket, file.key)
+    upload = Upload(str(file), file.bucket, file.key, file.login)
     try:
         yield cast("BinaryIO", upload)
         upload.finish()

@@ -9,7 +9,7 @@ import os
 from contextlib import suppress
 from typing import Any
 
-from core.store.buckets.client import request, translating
+from core.store.buckets.client import StoreLogin, request, translating
 from core.support.errors import Trouble
 
 PART = 64 << 20
@@ -27,9 +27,10 @@ _READ_ATTEMPTS = 3
 class Download(io.RawIOBase):
     """A file that is read in any order; while that is sequential, each request fetches twice as much as the last."""
 
-    def __init__(self, url: str, bucket: str, key: str) -> None:
-        head = request(url, "head_object", Bucket=bucket, Key=key)
-        self._url, self._object = url, {"Bucket": bucket, "Key": key, "IfMatch": head["ETag"]}
+    def __init__(self, url: str, bucket: str, key: str, login: StoreLogin | None = None) -> None:
+        head = request(url, "head_object", login, Bucket=bucket, Key=key)
+        self._url = url
+        self._object: dict[str, Any] = {"login": login, "Bucket": bucket, "Key": key, "IfMatch": head["ETag"]}
         self._size: int = head["ContentLength"]
         self._position, self._start, self._range = 0, 0, b""
 
@@ -75,8 +76,9 @@ class Download(io.RawIOBase):
 class Upload(io.RawIOBase):
     """A new file, which appears with `finish`. Its first part is sent last, so its beginning can be written again."""
 
-    def __init__(self, url: str, bucket: str, key: str) -> None:
-        self._url, self._object = url, {"Bucket": bucket, "Key": key}
+    def __init__(self, url: str, bucket: str, key: str, login: StoreLogin | None = None) -> None:
+        self._url = url
+        self._object: dict[str, Any] = {"login": login, "Bucket": bucket, "Key": key}
         self._first, self._pending = io.BytesIO(), io.BytesIO()
         self._position, self._size = 0, 0
         self._tags: dict[int, str] = {}
@@ -136,7 +138,7 @@ class Upload(io.RawIOBase):
         self._tags[number] = answer["ETag"]
 
 
-def _body(content: io.BytesIO) -> dict[str, object]:
+def _body(content: io.BytesIO) -> dict[str, Any]:
     """The request arguments for this content, without a copy of it, and with its MD5, which every store checks."""
     with content.getbuffer() as view:
         digest = hashlib.md5(view, usedforsecurity=False).digest()
