@@ -15,6 +15,7 @@ from core.cli.main import main
 from core.cluster.health import host_certificates
 from core.environment.backups import freshness
 from core.environment.backups.rehearsals import condition as rehearsal_condition
+from core.environment.backups.scheduled import small_part
 from core.environment.kinds import addon_conditions
 from core.model.ports.allocation import AvailablePorts, PortKey, allocate
 from core.model.schema.scope import Protocol
@@ -36,7 +37,7 @@ def options_with_choices(command: click.Command) -> Iterator[tuple[str, click.Ch
 
 def test_the_help_and_the_manual_name_the_conditions_that_a_successful_deployment_may_leave_false() -> None:
     conditions = {host_certificates.TYPE, addon_conditions.TYPE, freshness.TYPE, "VersionsMatch"}
-    conditions |= {*SELF_EXPLAINING, PODS_CONNECTED, BACKUPS_ON_SCHEDULE, rehearsal_condition.TYPE}
+    conditions |= {*SELF_EXPLAINING, PODS_CONNECTED, BACKUPS_ON_SCHEDULE, rehearsal_condition.TYPE, small_part.TYPE}
     help_text = CliRunner().invoke(main, ["deploy", "--help"]).output
     for text in (help_text, dict(table_rows(PAGES["docs/reference/cli.md"], "Exit code"))["0"]):
         assert set(re.findall(r"\b(?:[A-Z][a-z]+){2,}\b", text)) == conditions

@@ -105,6 +105,7 @@ class BackupsScreen(ListPage[SavedState], inherit_bindings=True):
             # An older server cannot list its backups.
             with suppress(NotFound, Refusal):
                 files = [*files, *await api.transfer.backups([Path(f"{SNAPSHOT_PREFIX}{name}")])]
+        files = [file for file in files if not file.hidden]
         listed = [of_backup(file) for file in files if file.label is None or file.label.environment == name]
         listed += map(of_snapshot, await api.backups.snapshots(name))
         return {str(saved.path): self._verified.get(saved, saved) for saved in listed}
@@ -135,10 +136,10 @@ class BackupsScreen(ListPage[SavedState], inherit_bindings=True):
         subject = chosen[0].path.name if len(chosen) == 1 else f"{len(chosen)} files"
         text = "Decrypts and reads all snapshots, keys and volumes. Nothing is changed."
         question = Question(f"Verify {subject}", [(text, "text")], "Verify")
-        is_locked = (not (saved.is_snapshot or str(saved.path).startswith(SNAPSHOT_PREFIX)) for saved in chosen)
+        is_locked = (saved.needs_passphrase for saved in chosen)
         values = {} if not any(is_locked) else await ask(self, question, [PASSPHRASE])
         if values is not None:
-            results = [await self._verify_one(saved, str(values.get("passphrase"))) for saved in chosen]
+            results = [await self._verify_one(saved, str(values.get("passphrase", ""))) for saved in chosen]
             self.lines.clear_marks()
             problems = "; ".join(f"{saved.path.name}: {saved.problem}" for saved in results if saved.problem)
             self.show_notice(problems or f"verified: {subject}", "failed" if problems else "ready")
@@ -149,7 +150,8 @@ class BackupsScreen(ListPage[SavedState], inherit_bindings=True):
         if saved.is_snapshot:
             problem = await api.backups.verify_snapshot(self._environment, saved.path.name)
         else:
-            problem = (await api.transfer.backups([saved.path], known_passphrase(passphrase)))[0].problem
+            typed = passphrase if saved.needs_passphrase else ""
+            problem = (await api.transfer.backups([saved.path], known_passphrase(typed)))[0].problem
         # The key is the whole listed record, so that the result does not apply to another file of this name.
         listed = replace(saved, problem="", verified=False)
         self._verified[listed] = replace(saved, problem=problem, verified=True)

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from core.api.home.backups import BackupFile, Snapshot
 from core.api.local.files import Location
+from core.api.team.interface import SNAPSHOT_PREFIX
 from tui.lifecycle.list_page import Row, text_column, time_column
 from tui.widgets.glyphs import State
 from tui.widgets.table import Column, Table
@@ -31,6 +32,11 @@ class SavedState:
         return self.kind == "snapshot"
 
     @property
+    def needs_passphrase(self) -> bool:
+        """A server has its own, and the document names that of scheduled backups."""
+        return not (self.kind in ("snapshot", "scheduled") or str(self.path).startswith(SNAPSHOT_PREFIX))
+
+    @property
     def result(self) -> str:
         return "failed" if self.problem else "verified" if self.verified else "unverified"
 
@@ -42,9 +48,12 @@ def of_snapshot(snapshot: Snapshot) -> SavedState:
 def of_backup(backup: BackupFile) -> SavedState:
     """The row of a backup file. A file that says nothing of snapshots and volumes is an export."""
     if (label := backup.label) is None:
-        return SavedState(backup.path, "backup", None, backup.size, "unknown", backup.problem)
+        return SavedState(
+            backup.path, "scheduled" if backup.scheduled else "backup", None, backup.size, "unknown", backup.problem
+        )
     parts = [*label.clusters, *([format_count(label.volumes, "volume")] if label.volumes else [])]
     kind, omitted = "backup" if parts or label.omitted is not None else "export", label.omitted or ()
+    kind = "scheduled" if backup.scheduled else kind
     contents = (", ".join(parts) or "only keys") + (
         f"; lacks {format_count(len(omitted), 'volume')}" if omitted else ""
     )
@@ -77,7 +86,7 @@ def describe_saved(saved: SavedState) -> list[str]:
     meaning = (
         "A snapshot has the objects of one cluster. It has no keys, so only its own environment can use it."
         if saved.is_snapshot
-        else "The file is encrypted. With its passphrase, another home can take the environment over."
+        else "It is encrypted. With its passphrase, another home can take the environment over."
     )
     lacks = [f"Lacks: {', '.join(saved.omitted)}"] if saved.omitted else []
     return [str(saved.path), f"Contains: {saved.contents}", *lacks, f"State: {saved.problem or saved.result}", meaning]

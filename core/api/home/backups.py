@@ -43,13 +43,19 @@ class WrittenBackup:
 
 @dataclass(frozen=True, slots=True)
 class BackupFile:
-    """A backup or an export; `problem` is empty if there is none. Format 1 has no label, a damaged file no format."""
+    """A backup or an export; `problem` is empty if there is none. Format 1 has no label, a damaged file no format.
+
+    One that is `scheduled` was written by machines. One entry, without a label, stands for all those of an environment
+    that are `hidden` without their passphrase.
+    """
 
     path: Location
     size: int
     format: int | None
     label: BackupLabel | None
     problem: str
+    scheduled: bool = False
+    hidden: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,6 +71,8 @@ class RestorePoint:
     with_volumes: bool = True
     passphrase: str = field(default="", repr=False)
     onto_draft: bool = False
+    notes: tuple[str, ...] = ()
+    """How `file` was chosen from a directory."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -157,7 +165,10 @@ class BackupsApi(Protocol):
         ...
 
     async def directories(self, environment: str) -> Sequence[Location]:
-        """The directories of this computer to which the journal says that backups were written, the last one first."""
+        """The directories of this computer to which the journal says that backups were written, the last one first.
+
+        The folder of its scheduled backups follows them.
+        """
         ...
 
     async def snapshots(self, environment: str) -> Sequence[Snapshot]:
@@ -190,8 +201,13 @@ class TransferApi(Protocol):
         """Import the environment of a file, and mark its machines as owned by this home."""
         ...
 
-    async def backups(self, paths: Sequence[Location], passphrase: Passphrase | None = None) -> Sequence[BackupFile]:
-        """These files and the backups in these directories, newest first; with a passphrase, each is verified."""
+    async def backups(
+        self, paths: Sequence[Location], passphrase: Passphrase | None = None, *, verify: bool = True
+    ) -> Sequence[BackupFile]:
+        """These backups and those in these directories, newest first; with a passphrase, each is verified.
+
+        Without `verify`, the passphrase only serves to list scheduled backups of environments that the home lacks.
+        """
         ...
 
     async def rehearse(self, place: Location, passphrase: Passphrase, report: Report) -> RehearsedBackup:
@@ -211,7 +227,7 @@ class RestoresApi(Protocol):
     """
 
     async def restore_point(self, file: Location, passphrase: Passphrase, *, with_volumes: bool = True) -> RestorePoint:
-        """Check that a file can be restored from.
+        """Check that a backup or a snapshot can be restored from; of a directory, take the newest backup that can.
 
         Raises:
             Refusal: it is damaged or has no snapshot, or the passphrase is wrong.

@@ -24,10 +24,20 @@ class Prompts:
     """Asks to accept losses; returns the names that were typed."""
 
 
+@dataclass(frozen=True, slots=True)
+class GivenPassphrase:
+    """A `Passphrase` that the user has named. For a scheduled backup, the document's takes the place of any other."""
+
+    read: Passphrase
+
+    async def __call__(self) -> str:
+        return await self.read()
+
+
 def known_passphrase(text: str) -> Passphrase:
-    """A passphrase for which nobody is asked."""
+    """A passphrase for which nobody is asked; "" if there is none."""
 
     async def passphrase() -> str:
         return text
 
-    return passphrase
+    return GivenPassphrase(passphrase) if text else passphrase

@@ -80,13 +80,14 @@ class StoredSecret:
 
 @dataclass(frozen=True, slots=True)
 class StoredBackup:
-    """A file in the server's backup directory; `problem` is empty if there is none."""
+    """A file in the server's backup directory, or a `scheduled` backup; `problem` is empty if there is none."""
 
     name: str
     size: int
     format: int | None = None
     label: BackupLabel | None = None
     problem: str = ""
+    scheduled: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from core.api.home.backups import LastBackup, Snapshot
 from core.cluster.etcd.snapshots import cluster_of, is_intact, taken_at
+from core.environment.backups.scheduled.folder import deployed_document
 from core.environment.trash.discarding import snapshots_of
 from core.store.buckets.path import Location, is_bucket, location
 from core.store.operations import OperationRecord
@@ -30,7 +31,9 @@ class Backups:
 
     async def directories(self, environment: str) -> list[Location]:
         files = [file for entry in self._entries(environment) if (file := _file_of(entry))]
-        return list(dict.fromkeys(file.parent for file in files))
+        declared = deployed_document(self._store, environment)
+        scheduled = [location(declared.backups.bucket)] if declared and declared.backups else []
+        return list(dict.fromkeys([*(file.parent for file in files), *scheduled]))
 
     async def snapshots(self, environment: str) -> list[Snapshot]:
         self._store.environments.require(environment)

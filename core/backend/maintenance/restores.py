@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import AsyncIterator, Collection, Sequence
 from contextlib import asynccontextmanager, nullcontext
 from dataclasses import replace
-from functools import lru_cache, partial
+from functools import partial
 
 from core.api.home.backups import RestorePoint
 from core.api.home.foreground import Outcome
@@ -23,8 +23,9 @@ from core.engine.consent import Consent, NotAccepted, loss_lines
 from core.engine.lock import hold_lock, require_no_active_run
 from core.engine.run import Run, RunRequest, Stage
 from core.engine.step import Graph, Level, Loss, Report
+from core.environment.backups.choosing import choose_backup, is_single_file
 from core.environment.backups.freshness import record_verified
-from core.environment.backups.importing import UnlockedExport, verify_checksum
+from core.environment.backups.opening import reopen_backup
 from core.environment.backups.restore_source import (
     RestoreSource,
     backup_source,
@@ -33,6 +34,7 @@ from core.environment.backups.restore_source import (
     provisional_import,
     snapshot_source,
 )
+from core.environment.backups.scheduled.folder import with_login
 from core.environment.backups.snapshots import named_cluster
 from core.environment.backups.volume_index import contents_of
 from core.environment.backups.volumes.restore_request import (
@@ -59,7 +61,6 @@ from core.operations.journaling import OpenEntry
 from core.store.buckets.path import Location
 from core.store.documents import parse_stored
 from core.store.drafts import Draft
-from core.store.export_file import ExportFile, read_header
 from core.store.keys import keys_directory
 from core.store.protection import is_protected, save_protection
 
@@ -74,16 +75,20 @@ class Restores:
 
     async def restore_point(self, file: Location, passphrase: Passphrase, *, with_volumes: bool = True) -> RestorePoint:
         """Check a snapshot, or unlock a backup; the passphrase is asked for only if the file is complete."""
-        if source := snapshot_source(self._store, file):
+        if source := await asyncio.to_thread(self._snapshot, file):
             return RestorePoint(source.environment, file, with_volumes)
-        export, secret = await asyncio.to_thread(verify_checksum, file), await passphrase()
-        source = backup_source(await asyncio.to_thread(_unlocked, export, secret), with_volumes=with_volumes)
-        return RestorePoint(source.environment, file, with_volumes, secret)
+        chosen = await choose_backup(self._store, file, passphrase)
+        source = backup_source(chosen.backup, with_volumes=with_volumes)
+        return RestorePoint(source.environment, chosen.backup.file, with_volumes, chosen.passphrase, notes=chosen.notes)
+
+    def _snapshot(self, file: Location) -> RestoreSource | None:
+        file = with_login(self._store, file)
+        return snapshot_source(self._store, file) if is_single_file(file) else None
 
     def _source(self, point: RestorePoint) -> RestoreSource:
-        if source := snapshot_source(self._store, point.file):
+        if source := self._snapshot(point.file):
             return source
-        return backup_source(_unlocked(read_header(point.file), point.passphrase), with_volumes=point.with_volumes)
+        return backup_source(reopen_backup(point.file, point.passphrase, self._store), with_volumes=point.with_volumes)
 
     async def describe_restore(
         self, point: RestorePoint, accepted: Collection[str] = (), *, roll_back: bool = False
@@ -290,12 +295,6 @@ class Restores:
                 cancel_restore(cluster)
 
 
-@lru_cache(maxsize=1)
-def _unlocked(export: ExportFile, passphrase: str) -> UnlockedExport:
-    """Unlocking reads the whole file, and one restore needs it in three calls; the key includes its checksum."""
-    return UnlockedExport(export, passphrase)
-
-
 def _loss_warnings(consent: Consent) -> list[str]:
     return [f"lost: {line}" for line in loss_lines(consent.planned)]
 
@@ -304,7 +303,11 @@ def _notes(
     context: EnvironmentContext, source: RestoreSource, targets: Sequence[Target], *, roll_back: bool
 ) -> list[str]:
     """The notes about volumes, keys and versions."""
-    notes = [*omitted_volumes(source, context), *(warning for target in targets for warning in key_warnings(target))]
+    notes = [
+        *(source.backup.notes if source.backup else ()),
+        *omitted_volumes(source, context),
+        *(warning for target in targets for warning in key_warnings(target)),
+    ]
     for target in targets:
         if changes := version_changes(context.clusters[target.cluster], target):
             unchanged = f"cluster {target.cluster} keeps its versions; --roll-back would undo its upgrade"

@@ -8,17 +8,21 @@ from collections.abc import Sequence
 from contextlib import AbstractContextManager, nullcontext
 
 from core.api.home.backups import BackupFile, BackupLabel, RehearsedBackup, WrittenBackup
+from core.api.home.ownership import AlreadyOwned
 from core.api.home.prompts import Passphrase
 from core.backend.maintenance import rehearsals
 from core.backend.records import Records
 from core.engine.lock import hold_lock
 from core.engine.step import Report
+from core.environment.backups.choosing import Passphrases, list_all
 from core.environment.backups.contents import choose_contents
 from core.environment.backups.coverage import record_contents
 from core.environment.backups.exporting import describe_file, export_to
 from core.environment.backups.freshness import record_verified
 from core.environment.backups.importing import UnlockedExport, verify_checksum
-from core.environment.backups.listing import ONLY_KEYS, ListedBackup, list_backups
+from core.environment.backups.listing import ONLY_KEYS, ListedBackup
+from core.environment.backups.scheduled.folder import with_login
+from core.environment.backups.scheduled.keeping import keep_small_part
 from core.environment.backups.scheduled.requesting import request_backup
 from core.environment.backups.snapshots import take_snapshots
 from core.environment.backups.verification import verify_backup
@@ -43,7 +47,7 @@ class Transfer:
     async def export(self, environment: str, file: Location, passphrase: Passphrase) -> str:
         """Write an environment with its keys to a new file; returns a sentence."""
         self._records.record(environment)
-        require_new_file(file)
+        require_new_file(file := with_login(self._store, file))
         secret = await passphrase()
         with self._entry("export", environment, environment, str(file)) as entry:
             entry.text = export_to(self._store, environment, file, secret)
@@ -54,7 +58,7 @@ class Transfer:
     ) -> WrittenBackup:
         """Write "ENVIRONMENT[/COMPONENT]" with its keys and new snapshots to a new file."""
         environment, component = self._parts_of(target)
-        require_new_file(file)
+        require_new_file(file := with_login(self._store, file))
         secret = await passphrase()
         with self._entry("backup", target, target, str(file.absolute()), *["--volumes"] * with_volumes) as entry:
             async with (
@@ -118,14 +122,19 @@ class Transfer:
                     f"environment {name} was imported, but not every machine could be marked as this home's: "
                     f"{trouble}; `gondolier deploy {name}` does that"
                 )
+                if isinstance(trouble, AlreadyOwned):
+                    return entry.text
+            await keep_small_part(self._store, name, report)
         return entry.text
 
-    async def backups(self, paths: Sequence[Location], passphrase: Passphrase | None = None) -> Sequence[BackupFile]:
+    async def backups(
+        self, paths: Sequence[Location], passphrase: Passphrase | None = None, *, verify: bool = True
+    ) -> Sequence[BackupFile]:
         """List backups, and with a passphrase verify them; it is not asked for if there are none."""
-        backups = await asyncio.to_thread(list_backups, paths)
-        if backups and passphrase is not None:
-            secret = await passphrase()
-            backups = [await asyncio.to_thread(verify_backup, backup, secret) for backup in backups]
+        passphrases = Passphrases(self._store, passphrase)
+        backups = await list_all(self._store, paths, passphrases)
+        if verify and passphrase is not None:
+            backups = [await _verified(backup, passphrases) for backup in backups]
             for backup in backups:
                 if backup.label and not backup.problem:
                     record_verified(self._store, backup.label, backup.contents)
@@ -148,6 +157,12 @@ class Transfer:
         return self._records.journal.entry(action, environment=environment, subject=subject, command=command)
 
 
+async def _verified(backup: ListedBackup, passphrases: Passphrases) -> ListedBackup:
+    if backup.scheduled and backup.problem:
+        return backup
+    return await asyncio.to_thread(verify_backup, backup, await passphrases.of(backup))
+
+
 def backup_file(backup: ListedBackup) -> BackupFile:
     """Convert a listed backup to the interface's `BackupFile`."""
     stored = backup.label
@@ -156,4 +171,4 @@ def backup_file(backup: ListedBackup) -> BackupFile:
         if stored
         else None
     )
-    return BackupFile(backup.path, backup.size, backup.format, label, backup.problem)
+    return BackupFile(backup.path, backup.size, backup.format, label, backup.problem, backup.scheduled, backup.hidden)

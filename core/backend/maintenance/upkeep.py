@@ -15,8 +15,10 @@ from core.cluster.etcd.snapshots import cluster_of
 from core.engine.cost import combined
 from core.engine.lock import hold_lock
 from core.environment.backups.freshness import record_schedule
+from core.environment.backups.scheduled.keeping import keep_small_part
 from core.environment.backups.writing import SAVING_VOLUMES, scheduled_file, write_scheduled_backup
 from core.environment.costs.witness import Interlude
+from core.environment.machine_ownership import foreign_owners
 from core.environment.maintenance import MaintenanceSession, health_result, renewal_due
 from core.environment.rotation import refuse_rotation, renewal, rotation
 from core.environment.status.summary import live_status
@@ -66,6 +68,8 @@ class Maintenance:
                 await session.take_snapshots(unsaved)
                 if destination is not None:
                     await session.run("", self._back_up(session, destination))
+                if not foreign_owners(context):
+                    await keep_small_part(store, context.name, session.report, prune=True)
                 await session.check_clusters(may_change=self._may_change(context.name))
         except Refusal as refusal:
             session.fail("", str(refusal))

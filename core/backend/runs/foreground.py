@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
@@ -28,11 +29,13 @@ from core.engine.consent import CONSENT_NOT_REQUIRED, Consent, NotAccepted
 from core.engine.events import Event, StepReported
 from core.engine.lock import live_holder, require_no_active_run
 from core.engine.run import Run
+from core.engine.step import Level
 from core.engine.witness import NO_WITNESS, Witness
 from core.environment.alerts.marks import marking_run
+from core.environment.backups.scheduled.keeping import KeysFirst, keep_small_part
 from core.environment.context import EnvironmentContext
 from core.environment.costs.witness import Visitors
-from core.environment.machine_ownership import refuse_destruction, refuse_foreign_machines
+from core.environment.machine_ownership import foreign_owners, refuse_destruction, refuse_foreign_machines
 from core.environment.plan.preflight import refuse_early
 from core.environment.plan.staged_upgrade import choose_nodes
 from core.environment.runs import (
@@ -210,10 +213,14 @@ class ForegroundRuns:
         published ports answer.
         """
         consent = with_requirement(self._records, context.name, consent)
+        witness = KeysFirst(context.store, context.name, Visitors(context))
         async with marking_run(context):
-            return await self._follow(
-                run, printer, entry, consent, simulated=context.cloud.simulated, witness=Visitors(context)
+            outcome = await self._follow(
+                run, printer, entry, consent, simulated=context.cloud.simulated, witness=witness
             )
+        if not foreign_owners(context):
+            await keep_small_part(context.store, context.name, partial(_report_after_run, printer))
+        return outcome
 
     async def _follow(
         self,
@@ -250,3 +257,9 @@ class ForegroundRuns:
         if not outcome.good:
             entry.errors.append(outcome.message)
         return outcome
+
+
+def _report_after_run(printer: Printer, text: str, level: Level = "info") -> None:
+    # The reader may be gone, as during the run.
+    with suppress(OSError):
+        printer.line("", "", level, text)

@@ -12,7 +12,7 @@ import click
 
 from core.api.team.interface import SNAPSHOT_PREFIX
 from core.cli.backups.locations import LocationType
-from core.cli.backups.passphrase import passphrase_option, read_passphrase
+from core.cli.backups.passphrase import passphrase_option, passphrase_source, read_passphrase
 from core.cli.backups.rehearsal import print_rehearsal
 from core.cli.output import columns, print_progress, say
 from core.cli.running import FAILED, json_option, print_json, print_result, run, stop
@@ -48,15 +48,16 @@ def backups(
     passphrase_file: Path | None,
     as_json: bool,
 ) -> None:
-    """List backups, the newest first; only --verify needs their passphrase.
+    """List backups, the newest first; only --verify needs the passphrase of files.
 
-    A directory may be s3://BUCKET/FOLDER. server:ENVIRONMENT has an environment's backups on the server, and server:
-    those of the server itself. Exits with 1 if a file has a problem, or if there is none to verify.
+    A directory may be s3://BUCKET/FOLDER; its scheduled backups need their passphrase unless this home has their
+    environment. server:ENVIRONMENT has an environment's backups on the server, and server: those of the server itself.
+    Exits with 1 if a backup has a problem, or if there is none to verify.
     """
     if rehearse:
         if len(places) != 1 or verify or fetch is not None:
             raise click.UsageError("--rehearse takes one backup or directory, and neither --verify nor --fetch")
-        known = partial(read_passphrase, passphrase_file, new=False)
+        known = passphrase_source(passphrase_file)
         rehearsed = run(lambda backend: backend.transfer.rehearse(places[0], known, print_progress))
         print_rehearsal(rehearsed, as_json=as_json)
         return
@@ -69,19 +70,23 @@ def backups(
             run(lambda backend: backend.team.fetch_backup(places[0], fetch, new)), as_json=as_json, file=str(fetch)
         )
         return
-    passphrase = partial(read_passphrase, passphrase_file, new=False) if verify else None
+    passphrase = passphrase_source(passphrase_file, optional=not verify)
 
     async def work(backend: BackendApi) -> Sequence[BackupFile]:
         if on_server:
             _ = backend.team  # Raises `Refusal` if the home is not logged in to a server.
-        return await backend.transfer.backups(places, passphrase)
+        return await backend.transfer.backups(places, passphrase, verify=verify)
 
-    listed = run(work)
+    entries = run(work)
+    listed = [backup for backup in entries if backup.problem or not backup.hidden]
+    for hidden in (backup for backup in entries if backup not in listed):
+        environment = hidden.path.name.removesuffix(".keys")
+        say(f"scheduled backups of {environment} in {hidden.path.parent} are hidden without their passphrase", err=True)
     if as_json:
         print_json([_as_json(backup, verify) for backup in listed])
     elif listed:
         say("\n".join(columns([_HEADER, *(_row(backup, verify) for backup in listed)])))
-    if not listed:
+    if not entries:
         stop(FAILED if verify else 0, f"there is no backup in {', '.join(map(str, places))}")
     if problems := [f"{backup.path}: {backup.problem}" for backup in listed if backup.problem]:
         stop(FAILED, *problems)
@@ -122,6 +127,7 @@ def _as_json(backup: BackupFile, verify: bool) -> dict[str, Any]:
         "clusters": label and label.clusters,
         "volumes": label and label.volumes,
         "omitted": label and label.omitted,
+        "scheduled": backup.scheduled,
         "verified": verify and not backup.problem,
         "problem": backup.problem,
     }

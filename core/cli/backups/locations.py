@@ -26,6 +26,8 @@ class LocationType(click.Path):
 
         if self._on_server and str(value).startswith(SNAPSHOT_PREFIX):
             return Path(value)
+        if self.dir_okay and _is_copied_backup(Path(value)):
+            return Path(value)
         if not is_bucket(str(value)):
             return super().convert(value, param, ctx)
         try:
@@ -35,3 +37,8 @@ class LocationType(click.Path):
         if not self.dir_okay and (not place.name or str(value).endswith("/")):
             self.fail(f"{place} is a folder: add the name of a file", param, ctx)
         return place
+
+
+def _is_copied_backup(path: Path) -> bool:
+    """Whether a path names a scheduled backup, which is no file, in a local copy of a bucket's folder."""
+    return (path.parent / f"{path.name.rpartition('-')[0]}.keys").is_dir()

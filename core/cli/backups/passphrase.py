@@ -3,13 +3,18 @@
 from __future__ import annotations
 
 import os
+from functools import partial
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 
 from core.cli.prompts import ask_hidden, at_terminal
 from core.cli.running import WRONG_USAGE, stop
 from core.support.errors import Refusal
+
+if TYPE_CHECKING:
+    from core.api.home.prompts import Passphrase
 
 PASSPHRASE = "GONDOLIER_PASSPHRASE"
 
@@ -18,6 +23,19 @@ passphrase_option = click.option(
     type=click.Path(exists=True, dir_okay=False, path_type=Path),
     help=f"Read the passphrase from this file; or set {PASSPHRASE}.",
 )
+
+
+def passphrase_source(file: Path | None, *, optional: bool = False) -> Passphrase:
+    """The passphrase of existing backups. An `optional` one is "" without a terminal, or if none is typed."""
+    from core.api.home.prompts import GivenPassphrase
+
+    async def ask_if_possible() -> str:
+        return await ask_hidden("Passphrase of the scheduled backups, or none: ") if at_terminal() else ""
+
+    read = partial(read_passphrase, file, new=False)
+    if file is not None or PASSPHRASE in os.environ:
+        return GivenPassphrase(read)
+    return ask_if_possible if optional else read
 
 
 async def read_passphrase(file: Path | None, *, new: bool, interactive: bool = True) -> str:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -17,7 +16,7 @@ from core.cli.arguments import (
     target_argument,
 )
 from core.cli.backups.locations import LocationType
-from core.cli.backups.passphrase import passphrase_option, read_passphrase
+from core.cli.backups.passphrase import passphrase_option, passphrase_source
 from core.cli.consent import accept_loss_option
 from core.cli.environments.document_files import NamedDocument, read_document_file
 from core.cli.output import say
@@ -31,7 +30,7 @@ if TYPE_CHECKING:
 
 
 @click.command()
-@click.argument("file", type=LocationType(exists=True, on_server=True))
+@click.argument("file", type=LocationType(exists=True, dir_okay=True, on_server=True))
 @click.option(
     "--document",
     metavar="FILE",
@@ -58,9 +57,12 @@ def restore(
     """Restore clusters to the state in FILE, or recreate its environment if it is gone.
 
     FILE is a backup, or a snapshot that this home has taken; server:ENVIRONMENT/NAME is one that the server has.
+    Of a directory or s3://BUCKET/FOLDER, the newest backup is taken that can be restored.
     """
-    named, passphrase = document and read_document_file(document), partial(read_passphrase, passphrase_file, new=False)
+    named, passphrase = document and read_document_file(document), passphrase_source(passphrase_file)
     point = run(lambda backend: backend.restores.restore_point(file, passphrase, with_volumes=not no_volumes))
+    for note in point.notes:
+        say(note, err=True)
     if named:
         point = _onto(point, named)
     if not yes:

@@ -103,13 +103,17 @@ async def fetch_snapshot(context: ClusterContext, member: Connection, report: Re
     """
     try:
         status = await snapshot_status(member, SNAPSHOT_PATH)
-        timestamp = time.strftime(_TIME, time.gmtime())
-        target = snapshots_directory(context) / f"{context.name}-{timestamp}-{status.revision}.db.gz"
+        target = snapshots_directory(context) / snapshot_name(context.name, time.time(), status.revision)
         await _fetch(member, target, await _new_label(context, target, report))
     finally:
         await member.run(f"rm -f {SNAPSHOT_PATH}", check=False)
     report(f"etcd: the snapshot from {member.name} is in {target}: {status}")
     return target
+
+
+def snapshot_name(cluster: str, taken: float, revision: int) -> str:
+    """The name of a snapshot's file."""
+    return f"{cluster}-{time.strftime(_TIME, time.gmtime(taken))}-{revision}.db.gz"
 
 
 def snapshots_directory(context: ClusterContext) -> Path:

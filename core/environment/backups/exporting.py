@@ -71,7 +71,7 @@ def export_archive(
     """
     label = label or new_label(store, environment, snapshots)
     with new_archive(file.absolute(), label, passphrase) as archive:
-        for name, content in _members(store, environment):
+        for name, content in export_members(store, environment):
             archive.writestr(name, content)
         for snapshot in snapshots:
             with snapshot.open("rb") as source, large_member(archive, f"{SNAPSHOTS}{snapshot.name}") as member:
@@ -92,7 +92,8 @@ def describe_file(environment: str, file: Location) -> str:
     return f"environment {environment} is in {file} with its keys: whoever has the file and the passphrase controls it"
 
 
-def _members(store: Store, environment: str) -> Iterator[tuple[str, bytes]]:
+def export_members(store: Store, environment: str) -> Iterator[tuple[str, bytes]]:
+    """The names and contents of an export's members."""
     yield MANIFEST, json.dumps(_manifest(store, environment), indent=2).encode()
     yield ROWS, store.export_environment(environment)
     if (hosts := assignments_file(store.home, environment)).exists():

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import shutil
 import tarfile
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path, PurePosixPath
 from typing import IO, Any
@@ -29,6 +29,9 @@ __all__ = ["UnlockedExport", "verify_checksum"]
 
 class UnlockedExport:
     """An environment from a file, checked completely before anything is stored; large members stay in the file."""
+
+    notes: Sequence[str] = ()
+    """What a user has to know before it is restored."""
 
     def __init__(self, export: ExportFile, passphrase: str) -> None:
         """

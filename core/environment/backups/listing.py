@@ -20,6 +20,7 @@ class ListedBackup:
     """A file; `problem` is empty if none was found. One of format 1 has no label, an unreadable one no format.
 
     Its `contents` are known once it is verified.
+    Or a `scheduled` backup. One entry stands for an environment's that are `hidden` without their passphrase.
     """
 
     path: Location
@@ -28,6 +29,8 @@ class ListedBackup:
     label: Label | None = None
     problem: str = ""
     contents: Contents | None = None
+    scheduled: bool = False
+    hidden: bool = False
 
 
 def list_backups(locations: Iterable[Location]) -> list[ListedBackup]:

@@ -14,10 +14,12 @@ from core.cluster.encryption.snapshot_keys import missing_keys
 from core.cluster.etcd.snapshots import cluster_of, is_intact
 from core.cluster.spec.keyring import keys_in
 from core.environment.backups.exporting import ROWS, SNAPSHOTS
-from core.environment.backups.importing import UnlockedExport, verify_checksum
+from core.environment.backups.importing import UnlockedExport
 from core.environment.backups.listing import ONLY_KEYS, ListedBackup
+from core.environment.backups.opening import open_backup
 from core.environment.backups.retention import is_scheduled
 from core.environment.backups.volume_index import Volume, contents_of, saved_volumes
+from core.store.export_file import WRONG_PASSPHRASE
 from core.store.transfer import read_rows
 from core.support.errors import Trouble
 
@@ -26,13 +28,15 @@ _AUTHORITY = ("ca.crt", "ca.key")
 
 def verify_backup(listed: ListedBackup, passphrase: str) -> ListedBackup:
     """The file with the problems that decrypting and reading all of it shows; nothing is written."""
+    if listed.hidden:
+        return replace(listed, problem=WRONG_PASSPHRASE)
     if listed.problem:
         return listed
     # Only its name tells such a backup of 0.4.0 from an export.
     if listed.label and not listed.label.is_restorable and is_scheduled(listed.label.environment, listed.path.name):
         return replace(listed, problem=ONLY_KEYS)
     try:
-        backup = UnlockedExport(verify_checksum(listed.path), passphrase)
+        backup = open_backup(listed.path, passphrase)
         return replace(listed, problem="; ".join(_problems(backup)), contents=contents_of(backup))
     except Trouble as trouble:
         return replace(listed, problem=trouble.what)
@@ -67,5 +71,8 @@ def _volume_problems(backup: UnlockedExport, volume: Volume) -> Iterator[str]:
             while archive.next():
                 # tarfile would otherwise keep an entry for every file of the volume.
                 archive.members.clear()  # type: ignore[attr-defined]
+            # A damage may show only at the end of the stream.
+            while content.read(1 << 20):
+                pass
     except (tarfile.TarError, KeyError) as error:
         yield f"the archive of {volume.title} cannot be read: {error}"

@@ -11,6 +11,7 @@ from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus
 from core.environment.backups.freshness import backup_conditions
 from core.environment.backups.rehearsals.condition import rehearsal_conditions
 from core.environment.backups.scheduled.machine_status import read_statuses, schedule_conditions
+from core.environment.backups.scheduled.small_part import small_part_conditions
 from core.environment.context import EnvironmentContext
 from core.environment.kinds import KINDS
 from core.environment.kinds.probing import PROBE_TIMEOUT
@@ -62,6 +63,7 @@ async def live_status(context: EnvironmentContext, record: EnvironmentRecord) ->
 
 async def _observed(context: EnvironmentContext, record: EnvironmentRecord) -> EnvironmentStatus:
     conditions = backup_conditions(context.store, record.name, time.time())
+    conditions += small_part_conditions(context.store, record.name)
     declared = replace(declared_status(record, context.environment), conditions=conditions)
     if context.existing is not None:
         await context.existing.log_in()

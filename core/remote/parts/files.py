@@ -96,7 +96,12 @@ class ServerFiles:
         ]
         return [
             BackupFile(
-                Path(f"{SNAPSHOT_PREFIX}{environment}/{backup.name}"), backup.size, backup.format, backup.label, problem
+                Path(f"{SNAPSHOT_PREFIX}{environment}/{backup.name}"),
+                backup.size,
+                backup.format,
+                backup.label,
+                problem,
+                backup.scheduled,
             )
             for backup, problem in zip(stored, problems, strict=True)
         ]

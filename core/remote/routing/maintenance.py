@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
@@ -30,7 +31,7 @@ from core.remote.parts.environments import ServerEnvironments
 from core.remote.parts.files import ServerFiles
 from core.remote.routing.places import Places, Router
 from core.store.buckets.path import Location
-from core.support.errors import NotFound, Refusal
+from core.support.errors import NotFound, Refusal, Trouble
 
 
 class AllBackups:
@@ -66,12 +67,14 @@ class AllTransfer:
                 raise server_refusal(missing.where) from None
             raise
 
-    async def backups(self, paths: Sequence[Location], passphrase: Passphrase | None = None) -> Sequence[BackupFile]:
+    async def backups(
+        self, paths: Sequence[Location], passphrase: Passphrase | None = None, *, verify: bool = True
+    ) -> Sequence[BackupFile]:
         """The backups at local and server paths, newest first. The server verifies its own with its own passphrase."""
         remote = [path for path in paths if str(path).startswith(SNAPSHOT_PREFIX)]
-        listed = [*await self._local.backups([path for path in paths if path not in remote], passphrase)]
+        listed = [*await self._local.backups([path for path in paths if path not in remote], passphrase, verify=verify)]
         for path in remote:
-            listed += await self._remote.backups(path, verify=passphrase is not None)
+            listed += await self._remote.backups(path, verify=verify and passphrase is not None)
         return sorted(listed, key=lambda backup: -backup.label.time if backup.label else 0)
 
 
@@ -104,16 +107,25 @@ class AllRestores:
         if name and await self._is_on_server(name):
             return await self._remote.sent(RestorePoint(name, file, with_volumes))
         point = await self._local.restore_point(file, passphrase, with_volumes=with_volumes)
-        return await self._remote.sent(point) if await self._is_on_server(point.environment) else point
+        if not await self._is_on_server(point.environment):
+            return point
+        if not await asyncio.to_thread(point.file.exists):
+            name = f"{SNAPSHOT_PREFIX}{point.environment}/{point.file.name}"
+            fix = f"`gondolier restore {name}` has the server read it from the document's bucket"
+            raise Refusal(
+                "a scheduled backup is no file that could be sent to the server", where=str(point.file), fix=fix
+            )
+        return await self._remote.sent(point)
 
     async def _is_on_server(self, name: str) -> bool:
         return not await self._places.is_local(name) and name in (await self._environments.overview()).environments
 
 
 def _environment_of_snapshot(file: Location) -> str:
-    with file.open("rb") as content:
-        label = read_label(content)
-    return label.environment if label else ""
+    """The environment in a snapshot's label; "" for anything else, whose errors the home's own attempt reports."""
+    with suppress(Trouble, OSError), file.open("rb") as content:
+        return label.environment if (label := read_label(content)) else ""
+    return ""
 
 
 class AllTrash:

@@ -22,7 +22,7 @@ from core.server.routes.files import BINARY, sealed
 from core.server.routes.requests import Anybody, CallerRequest, Member, Queue
 from core.server.tasks.stored_backups import find_backup, stored_backups
 from core.store.buckets.path import Location
-from core.support.errors import NotFound
+from core.support.errors import NotFound, Refusal
 
 router = APIRouter(tags=["files"])
 
@@ -42,7 +42,7 @@ class BackupRequest(Body):
 
 @router.get("/environments/{environment}/backups")
 async def list_stored_backups(request: Member) -> list[StoredBackup]:
-    """The nightly backups of an environment, newest first."""
+    """The nightly and the scheduled backups of an environment, newest first."""
     request.caller.require("restore", request.name)
     return [_stored(backup) for backup in await request.call(stored_backups, request.record)]
 
@@ -65,7 +65,8 @@ async def verify_stored_backup(request: Member, queue: Queue, backup: Name) -> T
 async def copy_stored_backup(request: Member, queue: Queue, backup: Name, copy: Copy) -> Task:
     """Queue the writing of a backup with the caller's passphrase; the caller then downloads the task's file."""
     request.caller.require("export", request.name)
-    await request.call(find_backup, request.record, backup)
+    if (await request.call(find_backup, request.record, backup)).scheduled:
+        raise Refusal("a scheduled backup cannot be fetched", fix="`gondolier backup` writes a file")
     return await queue.submit(request, Order(orders.FETCH_BACKUP, backup, passphrase=sealed(request, copy.passphrase)))
 
 
@@ -109,4 +110,4 @@ def _chunks(file: Location) -> Iterator[bytes]:
 
 def _stored(listed: ListedBackup) -> StoredBackup:
     file = backup_file(listed)
-    return StoredBackup(file.path.name, file.size, file.format, file.label, file.problem)
+    return StoredBackup(file.path.name, file.size, file.format, file.label, file.problem, file.scheduled)

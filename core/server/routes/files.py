@@ -19,6 +19,7 @@ from core.backend.runs.removal import hand_over
 from core.cluster.etcd.snapshots import cluster_of
 from core.engine.lock import acquire
 from core.environment.backups.listing import SUFFIX
+from core.environment.backups.scheduled.folder import parse_name
 from core.environment.trash.discarding import snapshots_of
 from core.model.base import Boolean
 from core.server.access.callers import Caller
@@ -219,7 +220,7 @@ async def _restoring(request: EnvironmentRequest, restore: Restore) -> Order:
 
 async def _restoring_from(request: EnvironmentRequest, restore: Restore) -> Order:
     names = await list_snapshots(request)
-    if restore.upload is None and restore.snapshot.endswith(SUFFIX):
+    if restore.upload is None and (restore.snapshot.endswith(SUFFIX) or parse_name(restore.snapshot)):
         await request.call(stored_backups.find_backup, request.record, restore.snapshot)
         file = f"{stored_backups.PREFIX}{restore.snapshot}"
         return Order(orders.RESTORE, file=file, volumes=restore.volumes, roll_back=restore.roll_back)

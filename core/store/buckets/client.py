@@ -101,7 +101,9 @@ def _authority_file(pem: str, files: ExitStack) -> str | bool:
     """botocore's `verify`, which takes an authority only as a file."""
     if not pem:
         return True
-    (file := files.enter_context(scratch_directory(Path(tempfile.gettempdir()))) / "store.crt").write_bytes(pem.encode())
+    (file := files.enter_context(scratch_directory(Path(tempfile.gettempdir()))) / "store.crt").write_bytes(
+        pem.encode()
+    )
     return str(file)
 
 

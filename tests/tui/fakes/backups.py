@@ -88,9 +88,11 @@ class FakeFiles:
         self.record("import", file.name)
         return "environment lab was imported"
 
-    async def backups(self, paths: Sequence[Location], passphrase: Passphrase | None = None) -> Sequence[BackupFile]:
+    async def backups(
+        self, paths: Sequence[Location], passphrase: Passphrase | None = None, *, verify: bool = True
+    ) -> Sequence[BackupFile]:
         files = [file for file in self.files if {file.path, file.path.parent} & {*paths}]
-        if passphrase is None:
+        if passphrase is None or not verify:
             return files
         wrong = "" if await passphrase() == PASSPHRASE else "the passphrase is wrong"
         return [replace(file, problem=wrong or self.known.problems.get(file.path.name, "")) for file in files]

@@ -33,27 +33,30 @@ async def restore_any_file(screen: MainView) -> None:
     """Restore from a file that the user names; its environment may be gone."""
     text = "Takes clusters back to a backup or a snapshot. A backup also recreates an environment that is gone."
     field = path_field(
-        "file", "File", "", "a path or s3://BUCKET/FILE; :backups lists the known ones", _require_file, buckets=True
+        "file", "File", "", "a path or s3://…; a directory means its newest backup", _require_file, buckets=True
     )
     if values := await ask(screen, Question("Restore from a file", [(text, "text")], "Continue"), [field]):
         await restore(screen, expand_location(str(values["file"])))
 
 
 def _require_file(path: Path) -> None:
-    path.open("rb").close()
+    if not path.is_dir():
+        path.open("rb").close()
 
 
 async def restore(screen: MainView, file: Location) -> bool:
     """Restore a backup or a snapshot; returns whether the run has begun."""
     api = screen.shared.backend()
-    backup = next((listed for listed in await api.transfer.backups([file]) if listed.format), None)
+    backups = [listed for listed in await api.transfer.backups([file]) if listed.format or listed.scheduled]
     question = Question(
         f"Restore {file.name}", [("Nothing is changed yet: next comes what would be lost.", "text")], "Continue"
     )
-    fields = [PASSPHRASE] if backup and not str(file).startswith(SNAPSHOT_PREFIX) else []
-    if backup and backup.label and backup.label.volumes:
+    # A scheduled backup that is listed without a passphrase is of a document of this home, which names it.
+    is_unlocked = str(file).startswith(SNAPSHOT_PREFIX) or all(backup.scheduled and backup.label for backup in backups)
+    fields = [] if is_unlocked else [PASSPHRASE]
+    if any(backup.label.volumes if backup.label else backup.scheduled for backup in backups):
         fields.append(_VOLUMES)
-    elif backup:
+    elif backups:
         question = replace(question, sentences=[("The file has no data of volumes.", "warn"), *question.sentences])
     if not (values := await ask(screen, question, [*fields, _ROLL_BACK])):
         return False
@@ -67,7 +70,10 @@ async def restore(screen: MainView, file: Location) -> bool:
         volumes=point.with_volumes,
         roll_back=roll_back,
     )
-    describe = partial(api.restores.describe_restore, point, roll_back=roll_back)
+
+    async def describe(accepted: Sequence[str]) -> list[str]:
+        return [*point.notes, *await api.restores.describe_restore(point, accepted, roll_back=roll_back)]
+
     return await _confirm_and_run(screen, f"Restore {point.environment}", point.environment, order, describe)
 
 
