@@ -117,3 +117,15 @@ def _with_bucket(store: ObjectStore, log: Path) -> ObjectStore:
             time.sleep(0.2)
         else:
             return store
+
+
+def backups_field(store: ObjectStore, folder: str, secrets: Path, passphrase: str) -> dict[str, Any]:
+    """A document's `backups`, with a schedule that no test lives to see; its files are put in `secrets`."""
+    contents = {"access_key_id": USER, "secret_access_key": SECRET, "passphrase": passphrase}
+    secrets.mkdir(exist_ok=True)
+    for name, content in contents.items():
+        (secrets / name).write_text(content)
+    authority = shutil.copy(store.variables["AWS_CA_BUNDLE"], secrets)
+    month = (time.gmtime().tm_mon + 5) % 12 + 1
+    place = {"bucket": folder, "endpoint": store.variables["AWS_ENDPOINT_URL"], "ca": str(authority)}
+    return place | {name: {"file": str(secrets / name)} for name in contents} | {"schedule": f"0 3 1 {month} *"}

@@ -1,0 +1,299 @@
+"""The service that writes scheduled backups. Its loop is Gondolier's real one, and so is its bucket.
+
+The restic of this computer writes the parts, from a temporary copy of the simulated files. Nothing has to be frozen,
+because the copy is made at one moment.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+import json
+import math
+import shutil
+import stat
+import tempfile
+import threading
+from collections import defaultdict
+from collections.abc import Callable, Coroutine, Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import replace
+from http.client import HTTPSConnection
+from pathlib import Path
+from typing import Any, TypeVar
+from urllib.parse import urlsplit
+
+import yaml
+
+from core.simulator.addresses import host_of, socket_url
+from core.simulator.errors import MachineError
+from core.simulator.filesystem import Entry, parent
+from core.simulator.gateway.rules import load_rules
+from core.simulator.gateway.watching import client_context
+from core.simulator.machine.program import Context, program
+from core.support.scratch import scratch_directory
+
+T = TypeVar("T")
+
+_PROGRAMS = "/usr/local/lib/gondolier-backup/core/cluster/agent"
+_EXPORTS = b"""
+from .gondolier_acme.api import Api
+from .gondolier_backup import listing, node, parts, repository, restic, service, settings, sources
+"""
+_TICK = 0.25
+_TYPES = {"f": stat.S_IFREG, "d": stat.S_IFDIR, "l": stat.S_IFLNK}
+
+_turns: defaultdict[str, threading.Lock] = defaultdict(threading.Lock)
+"""By repository. To restic, all simulated machines are one host, so it could not tell their locks apart."""
+
+Tree = list[tuple[str, Entry]]
+
+
+@program("core.cluster.agent.gondolier_backup.main")
+class Backups:
+    """Runs the service in a thread, because restic and its requests block."""
+
+    def __init__(self, context: Context) -> None:
+        self._context = context
+        self._task: asyncio.Task[None] | None = None
+
+    async def start(self) -> None:
+        """Load the service from the machine and start it."""
+        if self._context.argv[-1] == "clean-up":
+            return
+        self._context.require_files(_PROGRAMS)
+        files = self._context.machine.files
+        paths = (path for path, entry in files.tree(_PROGRAMS) if entry.kind == "f")
+        sources = {path.removeprefix(f"{_PROGRAMS}/"): files.read(path) or b"" for path in paths}
+        code: Any = load_rules(sources | {"__init__.py": _EXPORTS})
+        self._context.require_files(code.settings.SETTINGS)
+        settings = code.settings.decode_settings(files.text(code.settings.SETTINGS))
+        self._task = self._context.machine.spawn(_run(code, settings, _Saver(self._context, code, settings)), "backups")
+
+    async def stop(self) -> None:
+        if self._task is not None:
+            self._task.cancel()
+
+
+async def _run(code: Any, settings: Any, saver: _Saver) -> None:
+    try:
+        service = await asyncio.to_thread(code.service.Service, settings, saver)
+        while True:
+            await asyncio.to_thread(service.tick)
+            await asyncio.sleep(_TICK)
+    finally:
+        saver.is_stopped = True
+
+
+class _Saver:
+    """Implements the service's `Machine`, for calls from its thread. Once it `is_stopped`, they change nothing."""
+
+    def __init__(self, context: Context, code: Any, settings: Any) -> None:
+        self._context, self._machine, self._files = context, context.machine, context.machine.files
+        self._code, self._settings, self._loop = code, settings, asyncio.get_running_loop()
+        self.is_stopped = False
+
+    def now(self) -> float:
+        return self._machine.clock()
+
+    def read(self, path: str) -> str:
+        return self._files.text(path)
+
+    def age(self, path: str) -> float:
+        entry = self._files.entry(path)
+        return self._machine.clock() - entry.modified if entry else math.inf
+
+    def write(self, path: str, text: str) -> None:
+        self._call(lambda: self._files.write(path, text))
+
+    def remove(self, path: str) -> None:
+        self._call(lambda: self._files.remove(path))
+
+    def log(self, line: str) -> None:
+        if not self.is_stopped:
+            self._loop.call_soon_threadsafe(self._context.log, line)
+
+    def publish(self, status: str) -> None:
+        if self._settings.role != "docker-host":
+            self._node(Path()).publish(status)
+
+    def prepare(self) -> None:
+        with self._writer() as writer:
+            self._prepare(writer.restic)
+
+    def snapshots(self) -> Any:
+        with self._writer() as writer:
+            return writer.restic.snapshots()
+
+    def forget(self, snapshots: Sequence[str], *, prune: bool) -> None:
+        with self._writer() as writer:
+            self._prepare(writer.restic)
+            writer.forget(snapshots, prune=prune)
+
+    def rehearse(self) -> list[Any]:
+        raise OSError("simulated machines start no applications, so they rehearse nothing")
+
+    def save(self, time: int, is_disturbed: Callable[[], bool]) -> Any:
+        with self._writer() as writer, scratch_directory(Path(tempfile.gettempdir())) as work:
+            found = self._volumes(work / "claims.json")
+            outcome, part = self._code.service.Outcome(omitted=dict(found.omitted)), self._new_part(time, found)
+            (copy := work / "part").mkdir()
+            (copy / "part").touch()
+            etcd = self._etcd(copy / "etcd.db", outcome)
+            trees = self._call(lambda: {source: self._tree(source, outcome) for source in found.sources})
+            if is_disturbed():
+                raise self._code.service.Postponed
+            volumes = [self._copy(it, tree, copy / str(at)) for at, (it, tree) in enumerate(trees.items()) if tree]
+            others = sorted({*part.others} - {volume.key for volume in volumes})
+            self._upload(writer, replace(part, volumes=tuple(volumes), etcd=etcd, others=tuple(others)), copy)
+        outcome.volumes = [volume.name for volume in volumes]
+        return outcome
+
+    def _new_part(self, time: int, found: Any) -> Any:
+        settings, keys = self._settings, (*found.declared, *(source.key for source in found.sources))
+        part = self._code.parts.Part("", settings.identity, settings.component, settings.machine, time, self.now())
+        return replace(part, others=keys, origin=self._machine.record.machine_id, machines=settings.machines)
+
+    def _volumes(self, memory: Path) -> Any:
+        code, settings = self._code, self._settings
+        if settings.role == "docker-host":
+            found = code.sources.docker_volumes(settings, str(self._machine.ports.sockets.get("/run/docker.sock")))
+        else:
+            found = self._node(memory).claims()
+            found.sources = [replace(source, stamp=self._stamp(source.directory)) for source in found.sources]
+        found.sources += code.sources.host_paths(settings)
+        return found
+
+    def _node(self, memory: Path) -> Any:
+        def directories() -> list[Path]:
+            paths = (Path(root, name) for root in self._code.node.ROOTS for name in self._files.listing(root))
+            return [path for path in paths if not path.name.startswith(".") and ".before-" not in path.name]
+
+        node = self._code.node.Node(self._settings.machine, memory, self._api)
+        node._directories = lambda: self._call(directories)
+        return node
+
+    def _stamp(self, directory: str) -> int:
+        moment = self._files.text(_sibling(directory, "stamp")).partition(" ")[0].strip()
+        return int(moment) if moment.isdecimal() else 0
+
+    def _api(self, kubeconfig: str) -> Any:
+        """The first API server that runs, with the login of a daemon of this machine."""
+        machines = (self._machine, *self._context.world.machines.values())
+        own = (each for each in machines if each.key[0] == self._machine.key[0])
+        servers = (each for each in own if each.component == self._machine.component and each.powered)
+        server = next((each for each in servers if each.units.is_active("kube-apiserver")), None)
+        if server is None or not (config := yaml.safe_load(self._files.text(kubeconfig))):
+            raise ConnectionRefusedError("the API does not answer")
+        fields = config["clusters"][0]["cluster"] | config["users"][0]["user"]
+        names = ("certificate-authority-data", "client-certificate-data", "client-key-data")
+        tls = client_context(*(base64.b64decode(fields[name]) for name in names))
+        # From the machine's own address, so that the connection does not count as use of the world.
+        place, source = urlsplit(socket_url(f"https://{server.address}:6443")).netloc, host_of(self._machine.address)
+        return self._code.Api(lambda: HTTPSConnection(place, timeout=10, source_address=(source, 0), context=tls))
+
+    def _etcd(self, file: Path, outcome: Any) -> Any:
+        if self._settings.role != "control-plane":
+            return None
+        path = f"{self._code.settings.FOLDER}/etcd.db"
+        try:
+            self._execute(*self._code.node._ETCDCTL.split(), "snapshot", "save", path)
+            status = json.loads(self._execute("/usr/local/bin/etcdutl", "snapshot", "status", path, "-w", "json"))
+            size = file.write_bytes(self._files.read(path) or b"")
+        except OSError as error:
+            outcome.failures.append(f"etcd: {error}")
+            return None
+        finally:
+            self.remove(path)
+        return self._node(Path()).with_claims(self._code.parts.SavedEtcd(str(file), status["revision"], size))
+
+    def _tree(self, source: Any, outcome: Any) -> Tree:
+        """A volume's entries by their paths below it; none if it is missing, or waits for its data."""
+        directory = source.directory
+        names = self._files.listing(directory)
+        if names == [".gondolier.incoming"] or (not names and self._files.exists(_sibling(directory, "incoming"))):
+            outcome.omitted[source.name] = reason = "its restore or move is not finished"
+            outcome.failures.append(f"{source.key}: {reason}")
+            return []
+        return [(path.removeprefix(directory).lstrip("/"), entry) for path, entry in self._files.tree(directory)]
+
+    def _copy(self, source: Any, tree: Tree, folder: Path) -> Any:
+        """Write a volume's files and its listing to a folder, and return its entry in a part."""
+        data, listing = folder / "data", folder / "listing"
+        for path, entry in tree:
+            if entry.kind == "d":
+                (data / path).mkdir(parents=True)
+            elif entry.kind == "f":
+                (data / path).write_bytes(_content(path, entry))
+        entries = [self._listed(path, entry) for path, entry in tree]
+        listing.write_bytes(b"".join(entry.encode() for entry in entries))
+        names = source.kind, source.name, source.directory, source.persistent_volume
+        size = sum(entry.size for entry in entries)
+        return self._code.parts.SavedVolume(*names, str(data), size, str(listing), source.stamp)
+
+    def _listed(self, path: str, entry: Entry) -> Any:
+        listing, size = self._code.listing, entry.size if entry.kind == "f" else 0
+        name, target = (listing.as_text(text.encode()) for text in (path, entry.target))
+        uid, gid = (int(owner) if owner.isdecimal() else 0 for owner in (entry.owner, entry.group))
+        mode, modified = _TYPES[entry.kind] | entry.mode, int(entry.modified * 10**9)
+        return listing.Entry(name, mode, uid, gid, size, modified, 0, 0, target=target)
+
+    def _upload(self, writer: Any, part: Any, copy: Path) -> None:
+        sizes = [path.stat().st_size for path in copy.rglob("*") if path.is_file()]
+        counts = self._code.parts.Counts(len(sizes), sum(sizes))
+        self._require_running()
+        if not counts.match(writer.write(part, counts, ["--force", str(copy)])):
+            raise OSError("restic has not saved the files that were listed")
+
+    @contextmanager
+    def _writer(self) -> Iterator[Any]:
+        if (installed := shutil.which("restic")) is None:
+            raise OSError("simulated machines write backups with the restic of this computer, and it has none")
+        restic = self._code.restic.Restic(self._settings.repository, installed)
+        writer = self._code.repository.Writer(self._settings, restic)
+        writer.prepare = lambda: self._prepare(restic)
+        with _turns[self._settings.repository.url]:
+            self._require_running()
+            yield writer
+
+    def _prepare(self, restic: Any) -> None:
+        """It is this machine's turn, so every lock is stale; restic's own check would signal the process of each."""
+        try:
+            restic.run("unlock", "--remove-all")
+        except self._code.restic.ResticError as error:
+            if error.code != self._code.restic.NO_REPOSITORY:
+                raise
+            restic.run("init")
+
+    def _execute(self, *command: str) -> str:
+        status, output = self._on_loop(lambda: self._machine.execute(command, {}))
+        if status:
+            raise OSError(output.strip().rpartition("\n")[2].removeprefix("Error: "))
+        return output
+
+    def _call(self, work: Callable[[], T]) -> T:
+        async def call() -> T:
+            return work()
+
+        return self._on_loop(call)
+
+    def _on_loop(self, work: Callable[[], Coroutine[Any, Any, T]]) -> T:
+        self._require_running()
+        try:
+            return asyncio.run_coroutine_threadsafe(work(), self._loop).result(timeout=30)
+        except MachineError as error:
+            raise OSError(str(error)) from error
+
+    def _require_running(self) -> None:
+        if self.is_stopped:
+            raise OSError("the service was stopped")
+
+
+def _sibling(directory: str, suffix: str) -> str:
+    return f"{parent(directory)}/.{directory.rpartition('/')[2]}.{suffix}"
+
+
+def _content(path: str, entry: Entry) -> bytes:
+    if entry.content is None:
+        raise OSError(f"{path}: the simulator keeps no content of this size")
+    return entry.content
