@@ -5,6 +5,7 @@ from __future__ import annotations
 import shutil
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 import pytest
 from botocore.exceptions import ClientError
@@ -75,7 +76,7 @@ def test_without_the_right_to_list_unfinished_uploads_there_is_only_a_warning(
     """The tests' user of SeaweedFS has every right, so AWS's denial is put in place of its answer."""
     right, maintain = "s3:ListBucketMultipartUploads", f"maintain lab --to {URL}/limited"
 
-    def denying(where: object, operation: str, **parameters: object) -> object:
+    def denying(where: object, operation: str, **parameters: Any) -> object:
         if operation == "list_multipart_uploads":
             with translating(where):
                 raise ClientError({"Error": {"Code": "AccessDenied"}}, operation)

@@ -135,34 +135,34 @@ class _Saver:
 
     def save(self, time: int, is_disturbed: Callable[[], bool]) -> Any:
         with self._writer() as writer, scratch_directory(Path(tempfile.gettempdir())) as work:
-            found = self._volumes(work / "claims.json")
-            outcome, part = self._code.service.Outcome(omitted=dict(found.omitted)), self._new_part(time, found)
+            present = self._volumes(work / "claims.json")
+            outcome, part = self._code.service.Outcome(omitted=dict(present.omitted)), self._new_part(time, present)
             (copy := work / "part").mkdir()
             (copy / "part").touch()
             etcd = self._etcd(copy / "etcd.db", outcome)
-            trees = self._call(lambda: {source: self._tree(source, outcome) for source in found.sources})
+            trees = self._call(lambda: {source: self._tree(source, outcome) for source in present.sources})
             if is_disturbed():
                 raise self._code.service.Postponed
-            volumes = [self._copy(it, tree, copy / str(at)) for at, (it, tree) in enumerate(trees.items()) if tree]
+            volumes = [self._copy(*pair, copy / str(at)) for at, pair in enumerate(trees.items()) if pair[1]]
             others = sorted({*part.others} - {volume.key for volume in volumes})
             self._upload(writer, replace(part, volumes=tuple(volumes), etcd=etcd, others=tuple(others)), copy)
         outcome.volumes = [volume.name for volume in volumes]
         return outcome
 
-    def _new_part(self, time: int, found: Any) -> Any:
-        settings, keys = self._settings, (*found.declared, *(source.key for source in found.sources))
+    def _new_part(self, time: int, present: Any) -> Any:
+        settings, keys = self._settings, (*present.declared, *(source.key for source in present.sources))
         part = self._code.parts.Part("", settings.identity, settings.component, settings.machine, time, self.now())
         return replace(part, others=keys, origin=self._machine.record.machine_id, machines=settings.machines)
 
     def _volumes(self, memory: Path) -> Any:
         code, settings = self._code, self._settings
         if settings.role == "docker-host":
-            found = code.sources.docker_volumes(settings, str(self._machine.ports.sockets.get("/run/docker.sock")))
+            present = code.sources.docker_volumes(settings, str(self._machine.ports.sockets.get("/run/docker.sock")))
         else:
-            found = self._node(memory).claims()
-            found.sources = [replace(source, stamp=self._stamp(source.directory)) for source in found.sources]
-        found.sources += code.sources.host_paths(settings)
-        return found
+            present = self._node(memory).claims()
+            present.sources = [replace(source, stamp=self._stamp(source.directory)) for source in present.sources]
+        present.sources += code.sources.host_paths(settings)
+        return present
 
     def _node(self, memory: Path) -> Any:
         def directories() -> list[Path]:
@@ -170,7 +170,7 @@ class _Saver:
             return [path for path in paths if not path.name.startswith(".") and ".before-" not in path.name]
 
         node = self._code.node.Node(self._settings.machine, memory, self._api)
-        node._directories = lambda: self._call(directories)
+        node.directories = lambda: self._call(directories)
         return node
 
     def _stamp(self, directory: str) -> int:
@@ -197,7 +197,7 @@ class _Saver:
             return None
         path = f"{self._code.settings.FOLDER}/etcd.db"
         try:
-            self._execute(*self._code.node._ETCDCTL.split(), "snapshot", "save", path)
+            self._execute(*self._code.node.ETCDCTL.split(), "snapshot", "save", path)
             status = json.loads(self._execute("/usr/local/bin/etcdutl", "snapshot", "status", path, "-w", "json"))
             size = file.write_bytes(self._files.read(path) or b"")
         except OSError as error:

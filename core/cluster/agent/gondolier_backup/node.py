@@ -23,7 +23,7 @@ from .sources import Found, Source
 ROOTS = ("/var/lib/gondolier-volumes", "/var/lib/gondolier-data")
 KUBELET, CONTROLLERS = "/etc/kubernetes/kubelet.kubeconfig", "/etc/kubernetes/controller-manager.kubeconfig"
 _WITHDRAWN = "/api/v1/namespaces/kube-system/configmaps?labelSelector=gondolier.io/withdrawn-volume"
-_ETCDCTL = (
+ETCDCTL = (
     "/usr/local/bin/etcdctl --endpoints=https://127.0.0.1:2379 --cacert=/etc/etcd/pki/ca.crt "
     "--cert=/etc/etcd/pki/operator.crt --key=/etc/etcd/pki/operator.key --dial-timeout=3s --command-timeout=1800s"
 )
@@ -62,7 +62,7 @@ class Node:
                     driver = volume["spec"].get("csi", {}).get("driver")
                     reason = f"its data is with {driver}" if driver else "Gondolier did not create its volume"
                     found.omitted[_claim(volume)] = reason
-        for path in self._directories():
+        for path in self.directories():
             claim, persistent_volume = names.get(str(path)) or _usual_names(path)
             found.sources.append(Source("claim", claim, str(path), persistent_volume, _stamp(path)))
         draft = self._memory.with_suffix(".new")
@@ -70,7 +70,7 @@ class Node:
         draft.replace(self._memory)
         return found
 
-    def _directories(self) -> Iterator[Path]:
+    def directories(self) -> Iterator[Path]:
         """Hidden ones are copies in the making, and `NAME.before-TIME` is former data (`tree.sh`)."""
         for path in sorted(path for root in self._roots for path in Path(root).glob("[!.]*")):
             if path.is_dir() and not re.search(r"\.before-\d{8}T\d{6}", path.name):
@@ -88,7 +88,7 @@ class Node:
 
     def save_etcd(self, file: Path) -> SavedEtcd:
         """A snapshot of the machine's own member, checked page by page."""
-        _run(*_ETCDCTL.split(), "snapshot", "save", str(file))
+        _run(*ETCDCTL.split(), "snapshot", "save", str(file))
         status = json.loads(_run("/usr/local/bin/etcdutl", "snapshot", "status", str(file), "-w", "json"))
         return self.with_claims(SavedEtcd(str(file), status["revision"], file.stat().st_size))
 

@@ -52,14 +52,15 @@ def label_of(environment: str, identity: str, moment: int, parts: Sequence[Part]
 def _unsaved(parts: Sequence[Part], moment: int) -> set[str]:
     """The volumes that existed then and that no part has, by their names in losses."""
     claims = {f"{part.component}/{name}" for part in parts if part.etcd for name in part.etcd.local_volumes or ()}
-    others = ((part, *key.split(" ", 1)) for part in parts if part.time == moment for key in part.others)
+    others = ((part, _named(key)) for part in parts if part.time == moment for key in part.others)
     # A cluster knows its claims better than a machine, which may have a directory that is left over.
-    named = {volume_of(part, _named(kind, name)).path for part, kind, name in others if kind != "claim"}
+    named = {volume_of(part, other).path for part, other in others if other.kind != "claim"}
     return (claims | named) - {volume_of(part, saved).path for part in parts for saved in part.volumes}
 
 
-def _named(kind: str, name: str) -> SavedVolume:
-    """A host path's name ends with its directory."""
+def _named(key: str) -> SavedVolume:
+    """The volume of a key; a host path's name ends with its directory."""
+    kind, _, name = key.partition(" ")
     return SavedVolume(kind, name, name[name.find("/") :], "", "", 0)
 
 
