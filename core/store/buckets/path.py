@@ -55,7 +55,7 @@ class BucketPath:
         return f"{self.key}/" if self.key else ""
 
     def _request(self, operation: str, **parameters: object) -> Any:
-        return request(self, operation, self.login, Bucket=self.bucket, **parameters)
+        return request(self, operation, login=self.login, Bucket=self.bucket, **parameters)
 
     def absolute(self) -> BucketPath:
         return self

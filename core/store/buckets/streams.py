@@ -28,7 +28,7 @@ class Download(io.RawIOBase):
     """A file that is read in any order; while that is sequential, each request fetches twice as much as the last."""
 
     def __init__(self, url: str, bucket: str, key: str, login: StoreLogin | None = None) -> None:
-        head = request(url, "head_object", login, Bucket=bucket, Key=key)
+        head = request(url, "head_object", login=login, Bucket=bucket, Key=key)
         self._url = url
         self._object: dict[str, Any] = {"login": login, "Bucket": bucket, "Key": key, "IfMatch": head["ETag"]}
         self._size: int = head["ContentLength"]

@@ -105,7 +105,10 @@ def test_a_part_of_a_saved_host_path_counts() -> None:
 )
 def test_what_cannot_be_tried_never_passes(live: dict[str, Any], problem: str, skipped: bool) -> None:
     survey = surveyed(live)
-    assert (survey.jobs, [(problem in each.problem, each.skipped) for each in survey.results]) == ((), [(True, skipped)])
+    assert (survey.jobs, [(problem in each.problem, each.skipped) for each in survey.results]) == (
+        (),
+        [(True, skipped)],
+    )
 
 
 def test_nothing_of_the_machine_reaches_the_copy_of_a_privileged_container() -> None:
