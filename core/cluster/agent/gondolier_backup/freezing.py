@@ -61,10 +61,10 @@ class Freezer:
     See kernel.org, admin-guide/cgroup-v2, "cgroup.freeze", and admin-guide/cgroup-v1/freezer-subsystem.
     """
 
-    def __init__(self, run: Path = Path("/run")) -> None:
+    def __init__(self, run: Path = Path("/run"), groups: Path = Path("/sys/fs/cgroup")) -> None:
         self._lock, self._note = run / "gondolier-hold.lock", run / "gondolier-backup.frozen"
-        self._is_v2 = Path("/sys/fs/cgroup/cgroup.controllers").exists()
-        self._root = "/sys/fs/cgroup" if self._is_v2 else "/sys/fs/cgroup/freezer"
+        self._is_v2 = (groups / "cgroup.controllers").exists()
+        self._root = groups if self._is_v2 else groups / "freezer"
 
     @contextmanager
     def holding(self, consumers: Callable[[], Collection[str]]) -> Iterator[Callable[[], None]]:

@@ -10,7 +10,7 @@ from .parts import Counts, Part, encode_tag
 from .restic import LOCKED, NO_REPOSITORY, Restic, ResticError
 from .settings import JSON, Settings
 
-_TURN = 30
+_TURN = 60
 _STALL, _STALL_WHILE_FROZEN, _PRUNE_SECONDS = 1800, 300, 6 * 3600
 
 
@@ -40,8 +40,8 @@ class Writer:
     def prepare(self) -> None:
         """Make sure that the store answers and has the repository, and remove stale locks if it allows that."""
         while not self._exists():
-            if self._is_my_turn():
-                self._create()
+            if seconds := self._time_to_create():
+                self._create(seconds)
                 return
             time.sleep(3)
 
@@ -64,15 +64,22 @@ class Writer:
         """
         self.restic.run("unlock", prefix=() if os.geteuid() else ("unshare", "--pid", "--fork", "--kill-child"))
 
-    def _is_my_turn(self) -> bool:
-        """Two `restic init` at once would leave two master keys, of which only one opens the repository."""
-        machines = sorted({self._settings.machine, *self._settings.machines})
-        turn, elapsed = divmod(int(time.time()), _TURN)
-        return len(machines) == 1 or (machines[turn % len(machines)] == self._settings.machine and elapsed < _TURN / 3)
+    def _time_to_create(self) -> float:
+        """The seconds for which only this machine may create the repository; 0 unless its turn has just begun.
 
-    def _create(self) -> None:
+        Two `restic init` at once would leave two master keys, and a repository that does not open.
+        """
+        machines = sorted({self._settings.machine, *self._settings.machines})
+        turn, elapsed = divmod(time.time(), _TURN)
+        if len(machines) == 1:
+            return 2 * _TURN
+        is_mine = machines[int(turn) % len(machines)] == self._settings.machine and elapsed < _TURN / 3
+        # The end of a turn is left free, for clocks that differ.
+        return _TURN * 5 / 6 - elapsed if is_mine else 0
+
+    def _create(self, seconds: float) -> None:
         try:
-            self.restic.run("init", seconds=120)
+            self.restic.run("init", seconds=seconds)
         except ResticError as error:
             if "already contains" in str(error):
                 raise ResticError(f"{error}, but no file `config`; move its folder away") from error
