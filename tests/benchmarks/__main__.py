@@ -25,6 +25,7 @@ PARTS = (
     "bench_status",
     "bench_first_page",
     "bench_slow_line",
+    "bench_backups",
     "bench_openstack",
 )
 

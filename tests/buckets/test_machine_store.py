@@ -40,8 +40,8 @@ def serve(host: Host, *times: int) -> Status:
     service = Service(replace(host.settings, schedule=""), host)
     for moment in times:
         host.write(REQUEST, str(moment))
-        service.tick()
-        service.tick()
+        for _ in ("request", "retention"):
+            service.tick()
     return service.status
 
 

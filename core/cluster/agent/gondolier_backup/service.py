@@ -115,7 +115,7 @@ class Service:
         time = int(max(self.status.due, self._schedule.previous(now) if self._schedule else 0))
         if 0 < self.status.due <= now and (now >= self._retry or time != self._failing):
             self._attempt(time)
-        elif now >= self._tidy:
+        if now >= self._tidy:
             self._delete_expired()
         if self._rehearsals and self._rehearsals.previous(now) > self.status.rehearsed and not self._is_disturbed():
             self._rehearse()
