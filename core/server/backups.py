@@ -16,6 +16,7 @@ from contextlib import closing, suppress
 from pathlib import Path, PurePosixPath
 from zipfile import ZipFile
 
+from core.environment.backups.listing import describe_backup
 from core.server.service import SECRETS_KEY, Service
 from core.server.settings import ServerSettings, read_own_secret
 from core.server.settings_file import applied_settings, read_server_settings
@@ -84,16 +85,20 @@ def _settings_files(entries: Iterable[str] = ()) -> dict[str, Path]:
 
 
 def write_scheduled_backup() -> Location:
-    """Replace today's file, then delete all but the newest ones."""
+    """Replace today's file and verify it, then delete all but the newest complete ones."""
     settings, home = read_server_settings(applied_settings()), home_directory()
     if settings.backup is None or not (directory := expand_location(settings.backup.directory)).is_dir():
         # It is not created: it may be where a disk should be mounted.
         raise Trouble("no backup: `server.backup.directory` does not exist", fix="mount or create it")
     file = directory / "server" / f"{_prefix(home)}{time.strftime('%Y-%m-%d', time.gmtime())}.backup"
     write_backup(home, file, read_own_secret(settings.backup.passphrase_file))
-    verify_checksum(file)
-    for old in [other for other in own_backups(settings, home) if other != file][settings.keep - 1 :]:
-        old.unlink()
+    _verify(file.name)
+    kept = 1
+    for older in (other for other in own_backups(settings, home) if other != file):
+        if kept >= settings.keep:
+            older.unlink()
+        elif not describe_backup(older).problem:
+            kept += 1
     return file
 
 

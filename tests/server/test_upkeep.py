@@ -12,7 +12,10 @@ from typing import Any
 
 import pytest
 
+from core.store.export_file import Label, new_archive
+from core.store.home import home_identity
 from tests.server.commands import PASSPHRASE, answer, gondolier
+from tests.server.conftest import DOCUMENT
 from tests.server.receiver import receiving
 from tests.server.sent_password import encoded, password_in_cluster, with_password
 from tests.server.serving import LAB, Api, Server, metric, until
@@ -60,6 +63,21 @@ def test_a_missed_night_is_made_up_and_drift_is_reported(server: Server, admin: 
     assert metric(admin, 'drift_steps{environment="lab"}') == len(plan["steps"])
     assert [backup["environment"] for backup in answer(server.home, f"backups {tmp_path}")] == ["lab"]
     server.configure("")
+
+
+def test_a_truncated_backup_of_the_server_displaces_none(server: Server, admin: Api, tmp_path: Path) -> None:
+    (tmp_path / "passphrase").write_text(PASSPHRASE)
+    (folder := tmp_path / "server").mkdir()
+    files = [folder / f"server-{home_identity(server.home.path)}-2000-01-0{day}.backup" for day in (1, 2, 3)]
+    for file in files:
+        with new_archive(file, Label("(server)", "", 0), PASSPHRASE):
+            pass
+    files[2].write_bytes(files[2].read_bytes()[:-1])
+    server.configure(SETTINGS.replace("webhook", "keep = 2\n# webhook").format(url="", directory=tmp_path))
+    admin("PUT", f"{LAB}/draft", {"text": DOCUMENT})
+    until(lambda: not files[0].exists())
+    server.configure("")
+    assert files[1].exists()
 
 
 @pytest.mark.long

@@ -18,7 +18,7 @@ from core.environment.backups.choosing import Passphrases, list_all
 from core.environment.backups.contents import choose_contents
 from core.environment.backups.coverage import record_contents
 from core.environment.backups.exporting import describe_file, export_to
-from core.environment.backups.freshness import record_verified
+from core.environment.backups.freshness import record_failed, record_verified
 from core.environment.backups.importing import UnlockedExport, verify_checksum
 from core.environment.backups.listing import ONLY_KEYS, ListedBackup
 from core.environment.backups.scheduled.folder import with_login
@@ -138,6 +138,8 @@ class Transfer:
             for backup in backups:
                 if backup.label and not backup.problem:
                     record_verified(self._store, backup.label, backup.contents)
+                elif backup.label:
+                    record_failed(self._store, backup.label)
         return [backup_file(backup) for backup in backups]
 
     async def rehearse(self, place: Location, passphrase: Passphrase, report: Report) -> RehearsedBackup:

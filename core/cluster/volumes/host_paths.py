@@ -66,10 +66,10 @@ async def losses_with(context: ClusterContext, nodes: Collection[Node], *, are_n
     """
     directories, losses = await host_data_paths(context) if nodes else [], list[Loss]()
     for node in nodes:
-        found = None if are_new else await inspect_node(context, node, directories)
-        if found is not None:
+        inspected = None if are_new else await inspect_node(context, node, directories)
+        if inspected is not None:
             text = f"loses its data on {node.name}: host paths are not moved"
-            lost = [each.path for each in found if each.dies_with_machine]
+            lost = [each.path for each in inspected if each.dies_with_machine]
         else:
             text = f"loses whatever it had on {node.name}, which {'is gone' if are_new else 'does not answer'}"
             lost = directories if may_run_applications(context, node) else []

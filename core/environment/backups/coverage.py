@@ -12,6 +12,7 @@ from core.environment.backups.scheduled.savers import savers
 from core.environment.backups.volume_index import Contents, Data
 from core.environment.context import EnvironmentContext
 from core.store.store import Store
+from core.support.decodable import decodable
 
 _KEY = "saved-data"
 
@@ -25,7 +26,7 @@ class _Record(msgspec.Struct, frozen=True):
 
 
 def _read(store: Store, environment: str, component: str) -> _Record:
-    return msgspec.convert(store.values.get(environment, component, _KEY, {}), _Record)
+    return msgspec.convert(store.values.get(environment, component, _KEY, {}), decodable(_Record))
 
 
 def _write(store: Store, environment: str, component: str, record: _Record) -> None:

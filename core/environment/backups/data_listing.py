@@ -45,18 +45,18 @@ async def list_data(context: EnvironmentContext, component: str) -> Listing:
     declared = declared_host_paths(context.environment, component)
     no_data = dict.fromkeys(filter(is_system_path, declared), SYSTEM)
     if host := context.hosts.get(component):
-        volumes, found = await _of_host(host, data_paths(declared))
-        by_machine, unseen = {host.node.name: found}, list[Volume]()
+        volumes, inspected = await _of_host(host, data_paths(declared))
+        by_machine, unseen = {host.node.name: inspected}, list[Volume]()
     else:
         cluster = context.clusters[component]
         volumes, (by_machine, unseen) = await asyncio.gather(_claims(cluster), _host_paths(cluster))
     host_paths = [
         Data(host_path_volume(component, machine, each.path, on_docker_host=host is not None), each.obstacle)
-        for machine, found in by_machine.items()
-        for each in found
+        for machine, inspected in by_machine.items()
+        for each in inspected
         if each.is_data and not _is_in_volume(machine, each.path, volumes)
     ]
-    others = (each for found in by_machine.values() for each in found if each.obstacle and not each.is_data)
+    others = (each for inspected in by_machine.values() for each in inspected if each.obstacle and not each.is_data)
     return Listing([*volumes, *host_paths], unseen, no_data | {each.path: each.obstacle for each in others})
 
 
@@ -69,14 +69,14 @@ async def _of_host(host: HostContext, directories: Sequence[str]) -> tuple[list[
     connection = await host.connect(host.node)
     async with open_engine(connection) as engine:
         owner = Owner(host.environment, host.component)
-        volumes, found = await asyncio.gather(
+        volumes, inspected = await asyncio.gather(
             host_volumes(engine, owner, host.host.applications), inspect_paths(connection, directories)
         )
     obstacle = "it has another driver, or mount options"
     return [
         Data(Volume("volume", host.component, name, host.node.name, path or ""), "" if path else obstacle)
         for name, path in sorted(volumes.items())
-    ], found
+    ], inspected
 
 
 async def _host_paths(cluster: ClusterContext) -> tuple[dict[str, list[HostPath]], list[Volume]]:
@@ -85,11 +85,11 @@ async def _host_paths(cluster: ClusterContext) -> tuple[dict[str, list[HostPath]
     answers = list(
         zip(nodes, await asyncio.gather(*(inspect_node(cluster, n, directories) for n in nodes)), strict=True)
     )
-    silent = [node.name for node, found in answers if found is None and may_run_applications(cluster, node)]
+    silent = [node.name for node, inspected in answers if inspected is None and may_run_applications(cluster, node)]
     unseen = [
         host_path_volume(cluster.name, name, path, on_docker_host=False) for name in silent for path in directories
     ]
-    return {node.name: found for node, found in answers if found is not None}, unseen
+    return {node.name: inspected for node, inspected in answers if inspected is not None}, unseen
 
 
 async def _claims(cluster: ClusterContext) -> list[Data]:

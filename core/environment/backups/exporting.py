@@ -49,9 +49,9 @@ def export_to(store: Store, environment: str, file: Location, passphrase: str, s
 
 def new_label(store: Store, environment: str, snapshots: Sequence[Path]) -> Label:
     """The label of a file that is written now, and has no volumes."""
-    return Label(
-        environment, store.environments.require(environment).id, time.time(), tuple(map(cluster_of, snapshots))
-    )
+    # Records know a backup by its time, which must be the same when the label is read back.
+    now = round(time.time(), 3)
+    return Label(environment, store.environments.require(environment).id, now, tuple(map(cluster_of, snapshots)))
 
 
 @contextmanager

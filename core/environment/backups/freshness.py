@@ -12,7 +12,8 @@ from core.store.store import Store
 from core.support.periods import age_text
 
 TYPE = "BackupVerified"
-_VERIFIED, _SCHEDULE = "verified-backup", "backup-schedule"
+_VERIFIED, _SCHEDULE, _FAILED = "verified-backup", "backup-schedule", "failed-backups"
+_MOST_FAILED = 1000
 _DAY = 86400
 _LEAST_PATIENCE, _MOST_PATIENCE = 2 * _DAY, 15 * _DAY
 """The bounds of a backup's allowed age, which is twice the time between the last two scheduled backups."""
@@ -28,10 +29,25 @@ def record_verified(store: Store, label: Label, contents: Contents | None = None
     record = store.environments.get(label.environment)
     if not (label.is_restorable and record and record.id == label.id):
         return
+    if label.time in (failed := failed_backups(store, record.name)):
+        store.values.set(record.name, "", _FAILED, [other for other in failed if other != label.time])
     if contents is not None:
         record_contents(store, record.name, contents, label.time)
     if label.time > last_verified(store, record.name):
         store.values.set(record.name, "", _VERIFIED, label.time)
+
+
+def record_failed(store: Store, label: Label) -> None:
+    """Record that a file has failed its verification, so that it takes no older one's place."""
+    record = store.environments.get(label.environment)
+    if record and record.id == label.id:
+        times = sorted({*failed_backups(store, record.name), label.time})
+        store.values.set(record.name, "", _FAILED, times[-_MOST_FAILED:])
+
+
+def failed_backups(store: Store, environment: str) -> list[float]:
+    """The times of the backups whose last verification has failed."""
+    return list(store.values.get(environment, "", _FAILED, []))
 
 
 def record_scheduled(store: Store, label: Label, contents: Contents) -> None:

@@ -29,23 +29,33 @@ def scheduled_backups(directory: Location, environment: str, identity: str) -> d
     return {backup.path: backup.label for backup in backups if backup.label and backup.label.id == identity}
 
 
-def expired_backups(labels: Sequence[Label], clusters: Collection[str], *, count: int, days: float) -> list[Label]:
+def expired_backups(
+    labels: Sequence[Label], clusters: Collection[str], *, count: int, days: float, failed: Collection[float] = ()
+) -> list[Label]:
     """The backups that `count` later ones replace, and those more than `days` older than the first, the latest.
 
-    The latest backup with volumes stays, and so does the latest one of each of the `clusters`.
+    The latest backup with volumes stays, and so does the latest one of each of the `clusters`. Those of the times that
+    have `failed` their verification replace none.
     """
-    needed = [labels[0], next((label for label in labels if label.volumes), None)]
-    needed += [next((label for label in labels if cluster in label.clusters), None) for cluster in clusters]
+    sound = [label for label in labels if label.time not in failed]
+    # A failure may have been a wrong passphrase, so it takes nothing from the file itself.
+    needed = [*_latest_ones(labels, clusters), *_latest_ones(sound, clusters)]
     oldest = labels[0].time - days * _DAY
 
     def is_replaced(position: int) -> bool:
-        return sum(_replaces(later, labels[position], clusters) for later in labels[:position]) >= count
+        later = (label for label in labels[:position] if label.time not in failed)
+        return sum(_replaces(label, labels[position], clusters) for label in later) >= count
 
     return [
         label
         for position, label in enumerate(labels)
         if (label.time < oldest or is_replaced(position)) and label not in needed
     ]
+
+
+def _latest_ones(labels: Sequence[Label], clusters: Collection[str]) -> list[Label | None]:
+    of_clusters = (next((label for label in labels if name in label.clusters), None) for name in clusters)
+    return [*labels[:1], next((label for label in labels if label.volumes), None), *of_clusters]
 
 
 def _replaces(later: Label, earlier: Label, clusters: Collection[str]) -> bool:

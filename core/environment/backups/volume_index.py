@@ -9,6 +9,7 @@ from typing import Literal
 import msgspec
 
 from core.environment.backups.importing import UnlockedExport
+from core.support.decodable import decodable
 
 VOLUMES = "volumes.json"
 """The member with the index; only a backup with volumes has it."""
@@ -99,7 +100,7 @@ class Contents:
 
 def contents_of(backup: UnlockedExport) -> Contents | None:
     """What a backup says of its data, if anything."""
-    return msgspec.json.decode(backup.read(CONTENTS), type=Contents) if CONTENTS in backup.members else None
+    return msgspec.json.decode(backup.read(CONTENTS), type=decodable(Contents)) if CONTENTS in backup.members else None
 
 
 def host_path_volume(component: str, machine: str, directory: str, *, on_docker_host: bool) -> Volume:

@@ -15,7 +15,7 @@ from core.engine.step import Report
 from core.environment.backups.contents import choose_contents
 from core.environment.backups.coverage import forget_backups
 from core.environment.backups.exporting import export_archive, new_label
-from core.environment.backups.freshness import record_scheduled
+from core.environment.backups.freshness import failed_backups, record_failed, record_scheduled
 from core.environment.backups.listing import describe_backup
 from core.environment.backups.named_secrets import lacking
 from core.environment.backups.retention import expired_backups, is_scheduled, scheduled_backup_name, scheduled_backups
@@ -80,7 +80,7 @@ async def write_scheduled_backup(
     passphrase = destination.passphrase
     try:
         contents = await choose_contents(context, "", report, with_volumes=destination.volumes)
-        await write_backup(context, file, passphrase, snapshots, contents=contents, report=report)
+        label = await write_backup(context, file, passphrase, snapshots, contents=contents, report=report)
     except Trouble as trouble:
         if not destination.volumes:
             raise
@@ -90,9 +90,11 @@ async def write_scheduled_backup(
         raise Trouble(f"backup {file} has no volumes: {trouble}") from trouble
     verified = await asyncio.to_thread(lambda: verify_backup(describe_backup(file), passphrase))
     if verified.problem or verified.label is None:
+        record_failed(context.store, verified.label or label)
         raise Trouble(f"backup {file} has failed its verification: {verified.problem}")
     record_scheduled(context.store, verified.label, contents)
-    deleted = await asyncio.to_thread(_prune, context, file, verified.label, retention)
+    failed = failed_backups(context.store, context.name)
+    deleted = await asyncio.to_thread(_prune, context, file, verified.label, retention, failed)
     is_own = partial(is_scheduled, context.name)
     if isinstance(file, BucketPath) and (warning := await asyncio.to_thread(file.parent.abort_uploads, is_own)):
         report(warning, "warning")
@@ -116,11 +118,15 @@ async def scheduled_file(directory: Location, environment: str) -> Location:
     return file
 
 
-def _prune(context: EnvironmentContext, latest: Location, own: Label, retention: Retention) -> list[Label]:
+def _prune(
+    context: EnvironmentContext, latest: Location, own: Label, retention: Retention, failed: Sequence[float]
+) -> list[Label]:
     labels = scheduled_backups(latest.parent, context.name, own.id)
     # The new one first, whatever the clock said when the others were written.
     labels = {latest: own} | labels
-    expired = expired_backups([*labels.values()], context.clusters, count=retention.count, days=retention.days)
+    expired = expired_backups(
+        [*labels.values()], context.clusters, count=retention.count, days=retention.days, failed=failed
+    )
     deleted = [path for path, label in labels.items() if label in expired]
     for path in deleted:
         path.unlink(missing_ok=True)

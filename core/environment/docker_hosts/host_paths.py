@@ -38,8 +38,10 @@ async def _losses_on(context: EnvironmentContext, host: HostContext, record: Mac
     if not context.cloud.keeps_machines and (machine is None or machine.status != "running"):
         return unseen_losses(context, host, record.name, "is not running")
     try:
-        found = await inspect_paths(await former.connect_former(context, record), data_paths_of(context, host))
+        inspected = await inspect_paths(await former.connect_former(context, record), data_paths_of(context, host))
     except Trouble:
         return unseen_losses(context, host, record.name, "does not answer")
     text = f"loses its data on {record.name}: host paths are not moved"
-    return [host_path_loss(host.component, record.name, each.path, text) for each in found if each.dies_with_machine]
+    return [
+        host_path_loss(host.component, record.name, each.path, text) for each in inspected if each.dies_with_machine
+    ]

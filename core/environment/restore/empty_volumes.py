@@ -143,11 +143,8 @@ async def _is_empty_path(context: EnvironmentContext, volume: Volume) -> bool:
     for machine in [volume.machine] if volume.machine in (*machines, *context.machines) else machines:
         if _is_silent(context, machine):
             return False
-        found = (
-            await inspect_paths(await context.connections.get(machine), [volume.directory])
-            if machine in context.facts
-            else []
-        )
-        if any(each.is_data for each in found):
-            return False
+        if machine in context.facts:
+            (inspected,) = await inspect_paths(await context.connections.get(machine), [volume.directory])
+            if inspected.is_data:
+                return False
     return True

@@ -13,7 +13,7 @@ from typing import TypeVar
 
 from core.environment.backups.choosing import listed_entry
 from core.environment.backups.exporting import large_member
-from core.environment.backups.freshness import record_verified
+from core.environment.backups.freshness import record_failed, record_verified
 from core.environment.backups.listing import ListedBackup, list_backups
 from core.environment.backups.retention import is_scheduled
 from core.environment.backups.scheduled.finding import entries_by_home, own_passphrase
@@ -96,6 +96,8 @@ def verify_stored(service: Service, record: EnvironmentRecord, name: str) -> str
     verified = verify_backup(backup, _passphrase(service, record, backup))
     if verified.label and not verified.problem:
         record_verified(service.store, verified.label, verified.contents)
+    elif verified.label:
+        record_failed(service.store, verified.label)
     return verified.problem
 
 

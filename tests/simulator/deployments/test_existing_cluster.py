@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from core.api.home.prompts import known_passphrase
 from core.api.logs import LogQuery
 from core.api.objects import ClusterRef, Target
 from core.catalogue import entries
@@ -93,6 +94,19 @@ async def test_its_objects_are_live_but_there_are_no_machines(shop: Lab) -> None
         await shop.backend._access.machine(ref, "kube-1")
     with pytest.raises(Refusal, match="recreate the replicas"):
         await shop.act("store", "restart-containers")
+
+
+async def test_its_claims_are_in_no_backup_but_its_backup_restores(shop: Lab, tmp_path: Path) -> None:
+    claim = "volumes: {/data: {kind: claim, claim: stock, size: 1Gi}}, ports:"
+    assert (await shop.deploy(GUEST.replace("ports:", claim))).good, shop.report.texts
+    assert [(data.name, data.saved) for data in (await shop.component("store")).data] == [("stock", None)]
+    file, passphrase = tmp_path / "shop.backup", known_passphrase("open sesame")
+    await shop.backend.transfer.backup("shop", file, passphrase, lambda text, level="info": None)
+    await shop.backend.runs.abandon("shop")
+    point = await shop.backend.restores.restore_point(file, passphrase)
+    assert "is not in this home" in (await shop.backend.restores.describe_restore(point))[0]
+    assert (await shop.backend.restores.restore(point, shop.report)).good, shop.report.texts
+    assert await shop.plan() == []
 
 
 async def test_the_guardrails_of_its_context_hold_for_its_live_objects(

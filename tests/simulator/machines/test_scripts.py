@@ -19,7 +19,7 @@ from core.environment.access.cleanup import _REMOVE_BACKUPS
 from core.environment.access.cleanup import _SCRIPT as RETIRE
 from core.environment.docker_hosts import engine as docker_host
 from core.environment.visits import asking, firewall, pod_network
-from core.machines import kernel, vitals
+from core.machines import host_paths, kernel, vitals
 from core.machines.scripts import script
 from core.machines.ssh.connection import _STREAM, Connection
 from core.simulator.machine.machine import Machine
@@ -49,6 +49,7 @@ COMMANDS = {
     "load modules": (kernel._LOAD, "overlay\n"),
     "unload a module": ("PATH=/usr/sbin:/sbin rmmod dm_crypt", ""),
     "vitals": (vitals._SCRIPT, "unit ssh.service\ndisk /\nage /etc/os-release\n"),
+    "host paths": (f"{host_paths._SCRIPT}\ninspect /srv", ""),
     "retire": ("sh -s", RETIRE),
     "remove backups": ("sh -s", _REMOVE_BACKUPS),
     "withdraw": ("systemctl is-active gondolier-backup.service; rm -f /var/lib/gondolier-backup/request", ""),
@@ -132,6 +133,7 @@ def test_the_list_of_commands_is_complete() -> None:
         "machines/directory_trees.py": 1,
         "machines/facts.py": 1,
         "machines/gauges.py": 2,
+        "machines/host_paths.py": 1,
         "machines/kernel.py": 2,
         "machines/operating_system.py": 2,
         "machines/packages.py": 1,

@@ -126,6 +126,19 @@ def test_a_claim_is_not_covered_by_its_namesakes_backup(site: Operated) -> None:
     assert site.saved() == {LEDGER: True}
 
 
+def test_a_damaged_file_displaces_nothing(site: Operated, tmp_path: Path) -> None:
+    nightly = ("maintain", "lab", "--to", str(tmp_path), "--keep", "2")
+    site.run(*nightly)
+    site.run(*nightly)
+    good, damaged = sorted(tmp_path.iterdir())
+    damaged.write_bytes(damaged.read_bytes()[:-9] + bytes(9))
+    assert "the file is damaged" in site.run("backups", str(tmp_path), "--verify", status=1)
+    site.run(*nightly)
+    assert good.exists()
+    site.run(*nightly)
+    assert (good.exists(), damaged.exists()) == (False, False)
+
+
 def test_files_with_only_keys_are_not_verified_and_displace_nothing(site: Operated, tmp_path: Path) -> None:
     def times() -> tuple[object, object]:
         last = site.with_lab(lambda lab: lab.backend.backups.last_backup("lab"))

@@ -12,10 +12,10 @@ from core.support.errors import Trouble
 
 async def unpack_volume(connection: Connection, volume: Volume, chunks: Chunks) -> None:
     """Unpack an archive as `volume.beside("incoming")`. Raises `Trouble` for a host path that must not be replaced."""
-    for found in await inspect_paths(connection, [volume.directory] if volume.kind == "host-path" else []):
-        if found.obstacle:
+    for target in await inspect_paths(connection, [volume.directory] if volume.kind == "host-path" else []):
+        if target.obstacle:
             fix = "change that on the machine, or restore the file with `--no-volumes`"
-            raise Trouble(f"{volume.title} cannot be restored: {found.obstacle}", where=volume.machine, fix=fix)
+            raise Trouble(f"{volume.title} cannot be restored: {target.obstacle}", where=volume.machine, fix=fix)
     await unpack_tree(connection, volume.unpacked_as, chunks)
 
 
