@@ -10,6 +10,7 @@ import pytest
 
 from core.environment.backups.scheduled import keeping
 from tests.buckets.scheduled import PASSPHRASE, Computer, computer_at, needs_restic, scheduled_document
+from tests.kubernetes.probes import eventually
 from tests.object_store import BUCKET, SECRET, ObjectStore, needs_store
 from tests.server import commands
 from tests.simulator.histories import canaries
@@ -198,3 +199,20 @@ def test_an_environment_that_is_deployed_again_takes_over_the_repositories(
     assert elsewhere.back_up() != former
     elsewhere.run(f"restore {former} --yes")
     assert elsewhere.write("after", canaries.FILES) == {"former"}
+
+
+def test_scheduled_backups_are_rehearsed_on_request_and_on_schedule(tmp_path: Path, store: ObjectStore) -> None:
+    def condition() -> str:
+        return computer.conditions().get("BackupRehearsed", "")
+
+    with computer_at(tmp_path) as computer:
+        computer.deploy(document := scheduled_document(store, "rehearsed", tmp_path / "secrets"))
+        empty = computer.back_up()
+        computer.write("saved")
+        name = computer.back_up()
+        assert name in computer.run(f"backups s3://{BUCKET}/rehearsed --rehearse --json")
+        assert condition() == "True"
+        assert "is empty in the backup" in computer.run(f"backups {empty} --rehearse", 1)
+        assert condition() == "False"
+        computer.deploy(document | {"backups": document["backups"] | {"rehearse": "* * * * *"}})
+        eventually(lambda: condition() == "True", "the machines have rehearsed the newest backup", 180)

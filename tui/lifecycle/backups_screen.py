@@ -164,7 +164,7 @@ class BackupsScreen(ListPage[SavedState], inherit_bindings=True):
             raise Refusal("a snapshot has no volumes", fix="choose a backup")
         text = "Starts each application on a copy of its volumes, without a network. Production keeps running."
         question = Question(f"Rehearse {saved.path.name}", [(text, "text")], "Rehearse")
-        if (values := await ask(self, question, [PASSPHRASE])) is None:
+        if (values := await ask(self, question, [PASSPHRASE]) if saved.needs_passphrase else {}) is None:
             return
         show_wait(f"rehearsing {saved.path.name}")
         passphrase = known_passphrase(str(values.get("passphrase", "")))

@@ -13,39 +13,45 @@ from core.backend.records import Records
 from core.cluster.agent.gondolier_backup.status import Rehearsal
 from core.engine.lock import hold_lock
 from core.engine.step import Report
-from core.environment.backups.importing import UnlockedExport, verify_checksum
-from core.environment.backups.listing import list_backups
-from core.environment.backups.rehearsals.condition import record_rehearsals, sentence
+from core.environment.backups.choosing import Passphrases, choose_backup, list_all, restorable_backups
+from core.environment.backups.importing import UnlockedExport
+from core.environment.backups.listing import ListedBackup
+from core.environment.backups.opening import open_backup
+from core.environment.backups.rehearsals.condition import record_rehearsals, sentence, told_apart
 from core.environment.backups.rehearsals.running import rehearse_component
+from core.environment.backups.scheduled.folder import names_scheduled_backup, with_login
 from core.environment.backups.volume_index import saved_volumes
 from core.model.environment import Environment
-from core.store.buckets.path import Location
+from core.store.buckets.path import Location, is_directory
 from core.support.errors import NotFound, Refusal
 
 ACTION = "rehearse"
+_WITH_VOLUMES = "`gondolier backup ENVIRONMENT FILE --volumes` writes one that has them"
 
 
 async def rehearse(records: Records, place: Location, passphrase: Passphrase, report: Report) -> RehearsedBackup:
     """Rehearse a backup, or the newest one of a folder; see `TransferApi`."""
-    file, environment = await asyncio.to_thread(_chosen, place)
-    _require_here(records, environment)
-    export, secret = await asyncio.to_thread(verify_checksum, file), await passphrase()
-    return await rehearse_unlocked(records, await asyncio.to_thread(UnlockedExport, export, secret), report)
+    store, place = records.store, with_login(records.store, place)
+    if await asyncio.to_thread(lambda: not names_scheduled_backup(place) and is_directory(place)):
+        passphrases = Passphrases(store, passphrase)
+        newest = _newest(place, await list_all(store, [place], passphrases), report)
+        backup = await asyncio.to_thread(open_backup, newest.path, await passphrases.of(newest))
+    else:
+        backup = (await choose_backup(store, place, passphrase)).backup
+    _require_here(records, backup.environment)
+    if not saved_volumes(backup):
+        raise Refusal("it has no volumes", where=str(place), fix=_WITH_VOLUMES)
+    return await _rehearse_unlocked(records, backup, report)
 
 
-def _chosen(place: Location) -> tuple[Location, str]:
-    """A damaged file is refused instead of passed over: it may be the newest."""
-    backups = list_backups([place])
-    if damaged := next((backup for backup in backups if backup.problem), None):
-        raise Refusal(damaged.problem, where=str(damaged.path), fix="name another backup" * (damaged.path != place))
-    labelled = [(backup.path, backup.label) for backup in backups if backup.label and backup.label.volumes]
-    if not labelled:
-        raise Refusal(
-            "there is no backup with volumes", where=str(place), fix="`gondolier backup --volumes` writes one"
-        )
-    if len(names := sorted({label.environment for _, label in labelled})) > 1:
-        raise Refusal(f"there are backups of {' and '.join(names)}", where=str(place), fix="name one backup")
-    return labelled[0][0], names[0]
+def _newest(directory: Location, listed: Sequence[ListedBackup], report: Report) -> ListedBackup:
+    """The newest with volumes. Unlike a restore, a rehearsal does not fall back on an older one if that is damaged."""
+    candidates = [backup for backup in restorable_backups(directory, listed) if backup.label and backup.label.volumes]
+    for damaged in (backup for backup in listed if backup.problem and not backup.label):
+        report(f"{damaged.path} is passed over: {damaged.problem}", "warning")
+    if not candidates:
+        raise Refusal("there is no backup with volumes", where=str(directory), fix=_WITH_VOLUMES)
+    return candidates[0]
 
 
 def _require_here(records: Records, environment: str) -> None:
@@ -56,8 +62,7 @@ def _require_here(records: Records, environment: str) -> None:
     records.require_writable(environment)
 
 
-async def rehearse_unlocked(records: Records, backup: UnlockedExport, report: Report) -> RehearsedBackup:
-    """Rehearse a backup of an environment that is deployed in this home."""
+async def _rehearse_unlocked(records: Records, backup: UnlockedExport, report: Report) -> RehearsedBackup:
     assert backup.label is not None
     name, command = backup.environment, shlex.join(["gondolier", "backups", str(backup.file), "--rehearse"])
     with records.journal.entry(ACTION, environment=name, subject=name, command=command) as entry:
@@ -93,8 +98,8 @@ def _described(component: str, machine: str, results: Sequence[Rehearsal]) -> li
             machine,
             each.volumes,
             "skipped" if each.skipped else "failed" if each.problem else "started",
-            sentence(each, time.time()),
+            sentence(named, time.time()),
             each.log,
         )
-        for each in results
+        for each, named in zip(results, told_apart(results), strict=True)
     ]

@@ -132,7 +132,7 @@ async def choose_backup(store: Store, place: Location, passphrase: Passphrase) -
 
 
 async def _newest(directory: Location, listed: Sequence[ListedBackup], passphrases: Passphrases) -> ChosenBackup:
-    candidates = _candidates(directory, listed)
+    candidates = restorable_backups(directory, listed)
     skipped = [f"{backup.path} is passed over: {backup.problem}" for backup in listed if backup.problem]
     for candidate in candidates:
         passphrase = await passphrases.of(candidate)
@@ -146,7 +146,7 @@ async def _newest(directory: Location, listed: Sequence[ListedBackup], passphras
     raise NotFound("there is no such file, and no backup in a directory of this name", where=str(directory))
 
 
-def _candidates(directory: Location, listed: Sequence[ListedBackup]) -> list[ListedBackup]:
+def restorable_backups(directory: Location, listed: Sequence[ListedBackup]) -> list[ListedBackup]:
     """The backups with snapshots or volumes. Raises `Refusal` unless it is clear which of them is meant."""
     if unread := next((each for each in listed if each.problem and (each.scheduled or each.path == directory)), None):
         raise Refusal(unread.problem, where=str(unread.path))

@@ -16,15 +16,17 @@ import tempfile
 import threading
 from collections import defaultdict
 from collections.abc import Callable, Coroutine, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from http.client import HTTPSConnection
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any, TypeVar
 from urllib.parse import urlsplit
 
 import yaml
 
+from core.simulator import rehearsals
 from core.simulator.addresses import host_of, socket_url
 from core.simulator.errors import MachineError
 from core.simulator.filesystem import Entry, parent
@@ -39,6 +41,7 @@ _PROGRAMS = "/usr/local/lib/gondolier-backup/core/cluster/agent"
 _EXPORTS = b"""
 from .gondolier_acme.api import Api
 from .gondolier_backup import listing, node, parts, repository, restic, service, settings, sources
+from .gondolier_backup import rehearsal, rehearsal_survey
 """
 _TICK = 0.25
 _TYPES = {"f": stat.S_IFREG, "d": stat.S_IFDIR, "l": stat.S_IFLNK}
@@ -130,8 +133,18 @@ class _Saver:
             self._prepare(writer.restic)
             writer.forget(snapshots, prune=prune)
 
-    def rehearse(self) -> list[Any]:
-        raise OSError("simulated machines start no applications, so they rehearse nothing")
+    def rehearse(self) -> Any:
+        def survey(question: Any) -> Any:
+            return self._call(lambda: rehearsals.survey(self._machine, self._code.rehearsal_survey, question))
+
+        def run(job: Any, open_archive: Any) -> Any:
+            with ExitStack() as stack:
+                archives = [stack.enter_context(open_archive(data)).read() for data in job.volumes]
+            return self._call(lambda: rehearsals.results(self._machine, job, archives))
+
+        stage = SimpleNamespace(has_directory=self._files.is_directory, survey=survey, run=run, log=self.log)
+        with self._writer() as writer:
+            return self._code.rehearsal.rehearse_newest(self._settings, writer.restic, stage)
 
     def save(self, time: int, is_disturbed: Callable[[], bool]) -> Any:
         with self._writer() as writer, scratch_directory(Path(tempfile.gettempdir())) as work:

@@ -239,4 +239,6 @@ def test_the_condition_names_applications_and_backups() -> None:
     )
     assert (unwell.status, unwell.message) == ("False", "mail did not start from the backup of 00:00 UTC: it ended")
     assert condition_of([skipped], day) == ()
+    twins = [Rehearsal("db", three, 0, volumes=("shop/a",)), Rehearsal("db", three, 0, "it ended", volumes=("shop/b",))]
+    assert condition_of(twins, 0)[0].message.startswith("db (shop/b) did not start")
     assert condition_of(started * 3, 0)[0].message == "6 applications started from the backup of 03:00 UTC"

@@ -20,6 +20,7 @@ from .rehearsal_jobs import (
     Job,
     Obstacle,
     Question,
+    Survey,
     explain,
     frame,
     job_command,
@@ -36,42 +37,55 @@ OpenArchive = Callable[[Data], AbstractContextManager[IO[bytes]]]
 _CHUNK, _PAUSE = 1 << 20, 0.5
 
 
-def rehearse_newest(settings: Settings, restic: Restic) -> list[Rehearsal]:
+class Stage:
+    """What a rehearsal does on this machine; the simulator has its own."""
+
+    def has_directory(self, path: str) -> bool:
+        return Path(path).is_dir()
+
+    def survey(self, question: Question) -> Survey:
+        return survey(question)
+
+    def run(self, job: Job, open_archive: OpenArchive) -> list[Rehearsal]:
+        """The job ends when this process does."""
+        try:
+            return read_results(_converse(job_command(), _input(job, open_archive)))
+        except OSError as error:
+            return job.ended_by(str(error), time.time())
+
+    def log(self, text: str) -> None:
+        print(text, flush=True)
+
+
+def rehearse_newest(settings: Settings, restic: Restic, stage: Stage | None = None) -> list[Rehearsal]:
     """A result for each application; none before the first backup. Raises `OSError` if they cannot be listed.
 
     The last lines of failed applications go to the journal, since more people may read a status than logs.
     """
-    results = _rehearse_newest(settings, restic)
+    stage = stage or Stage()
+    results = _rehearse_newest(settings, restic, stage)
     for result in results:
-        print(f"rehearsal of {result.application}: {result.problem or 'started'}\n{result.log}".strip(), flush=True)
+        stage.log(f"rehearsal of {result.application}: {result.problem or 'started'}\n{result.log}".strip())
     return [replace(result, log="") for result in results]
 
 
-def _rehearse_newest(settings: Settings, restic: Restic) -> list[Rehearsal]:
+def _rehearse_newest(settings: Settings, restic: Restic, stage: Stage) -> list[Rehearsal]:
     parts = [part for part in restic.parts() if part.identity == settings.identity]
     own = [part for part in backup_at(parts, max(backup_times(parts), default=0)) if part.machine == settings.machine]
     saved = {
         Data(volume.kind, volume.name, volume.directory, volume.size): (part, volume)
         for part in own
         for volume in part.volumes
-        if Path(volume.directory).is_dir()
+        if stage.has_directory(volume.directory)
     }
     if not saved:
         return []
     unsaved = sorted(set(settings.host_paths.values()) - {data.directory for data in saved})
     newest = max(part.time for part in own)
-    surveyed = survey(Question(newest, settings.machine, tuple(saved), tuple(unsaved), settings.applications))
+    surveyed = stage.survey(Question(newest, settings.machine, tuple(saved), tuple(unsaved), settings.applications))
     jobs = (replace(job, backup=min(saved[data][0].time for data in job.volumes)) for job in surveyed.jobs)
-    tried = [result for job in jobs for result in run_job(job, lambda data: restic.open_archive(*saved[data]))]
+    tried = [result for job in jobs for result in stage.run(job, lambda data: restic.open_archive(*saved[data]))]
     return [*tried, *surveyed.results]
-
-
-def run_job(job: Job, open_archive: OpenArchive) -> list[Rehearsal]:
-    """Run a job on this machine; it ends when this process does."""
-    try:
-        return read_results(_converse(job_command(), _input(job, open_archive)))
-    except OSError as obstacle:
-        return job.ended_by(str(obstacle), time.time())
 
 
 def _input(job: Job, open_archive: OpenArchive) -> Iterator[bytes]:

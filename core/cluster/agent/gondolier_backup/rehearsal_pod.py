@@ -5,6 +5,7 @@ The caller has network, IPC and mount namespaces of its own, which the copies sh
 
 from __future__ import annotations
 
+import ctypes
 import itertools
 import json
 import os
@@ -44,7 +45,7 @@ _SMALL_FILE, _LOG_BYTES = 1 << 20, 1 << 16
 _PAUSE, _STEADY, _STEADY_UNASKED = 0.5, 3.0, 15.0
 """Seconds between probes, for which they must pass, and for which a container without probe and port must run."""
 
-_KILLED = 137
+_KILLED, _BIND = 137, 4096
 _WRITE_FILES = """\
 import json, os, sys
 files = json.load(sys.stdin)
@@ -117,10 +118,17 @@ class Scene:
         """A socket or a device gets none."""
         for live in sorted(self._volumes, key=len, reverse=True):
             if (within := path_within(str(source), os.path.realpath(live), self._mounts)) is not None:
-                return _part_of(self._volumes[live], Path(within), source)
+                return self._pinned(_part_of(self._volumes[live], Path(within), source))
         if any(source.is_relative_to(path) for path in _KERNEL_PATHS):
             return None
         return self._view(source) if source.is_dir() else self._file(source) if source.is_file() else None
+
+    def _pinned(self, path: Path) -> Path:
+        """A mount of it, which a copy that starts earlier cannot replace with a link to the machine's files."""
+        pin = self._folder / f"pin-{next(_numbers)}"
+        pin.mkdir() if path.is_dir() else pin.touch()
+        _mount(str(path), pin, _BIND)
+        return pin
 
     def _view(self, source: Path) -> Path:
         """A directory's files with a new layer for changes. Unlike a read-only mount, it leads to no socket in it."""
@@ -159,9 +167,17 @@ class Scene:
         for directory in (upper, work, merged):
             directory.mkdir()
         _give_owner_and_mode(below / layers.partition(":")[0], upper)
-        options = f"lowerdir={layers},upperdir={upper},workdir={work}"
-        run("mount", "--no-mtab", "-t", "overlay", "-o", options, "rehearsal", str(merged), cwd=below)
+        os.chdir(below)
+        _mount("rehearsal", merged, 0, f"lowerdir={layers},upperdir={upper},workdir={work}")
         return merged
+
+
+def _mount(source: str, target: Path, flags: int, options: str = "") -> None:
+    """mount(2) takes a page of options. Newer versions of the program use fsconfig(2), which takes 256 bytes."""
+    # github.com/util-linux/util-linux/issues/2287
+    mount = ctypes.CDLL(None, use_errno=True).mount
+    if mount(os.fsencode(source), bytes(target), b"overlay", ctypes.c_ulong(flags), os.fsencode(options)):
+        raise Obstacle(f"mount failed: {os.strerror(ctypes.get_errno())}")
 
 
 def _part_of(copy: Path, within: Path, live: Path) -> Path:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import time
+from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, replace
 
@@ -16,10 +17,10 @@ from core.store.store import Store
 TYPE = "BackupRehearsed"
 _KEY, _MOST_NAMED = "rehearsals", 4
 
-ByMachine = Mapping[str, Sequence[Rehearsal]]
 
-
-def record_rehearsals(store: Store, environment: Environment, component: str, results: ByMachine) -> None:
+def record_rehearsals(
+    store: Store, environment: Environment, component: str, results: Mapping[str, Sequence[Rehearsal]]
+) -> None:
     """Replace the record of a cluster or Docker host. Logs are not kept."""
     rows = {machine: [asdict(replace(each, log="")) for each in own] for machine, own in results.items()}
     declared = sorted(_applications(environment))
@@ -58,6 +59,7 @@ def _ended(results: Sequence[Rehearsal]) -> float:
 
 def condition_of(results: Sequence[Rehearsal], now: float) -> tuple[ConditionStatus, ...]:
     """False if an application has failed. One that could not be judged is named, and is no fault."""
+    results = told_apart(results)
     passed, skipped = [each for each in results if not each.problem], [each for each in results if each.skipped]
     if failed := [each for each in results if each.problem and not each.skipped]:
         return (ConditionStatus(TYPE, "False", "NotStarted", "; ".join(sentence(each, now) for each in failed)),)
@@ -68,6 +70,17 @@ def condition_of(results: Sequence[Rehearsal], now: float) -> tuple[ConditionSta
     named = [sentence(each, now) for each in passed] if len(passed) <= _MOST_NAMED else []
     message = "; ".join([*(named or [f"{len(passed)} applications started from {oldest}"]), *rest])
     return (ConditionStatus(TYPE, "True", "Started", message),)
+
+
+def told_apart(results: Sequence[Rehearsal]) -> list[Rehearsal]:
+    """Applications of the same name get their volumes after it."""
+    counts = Counter(result.application for result in results)
+    return [
+        replace(each, application=f"{each.application} ({', '.join(each.volumes)})")
+        if counts[each.application] > 1 and each.volumes
+        else each
+        for each in results
+    ]
 
 
 def sentence(result: Rehearsal, now: float) -> str:
@@ -83,7 +96,7 @@ def sentence(result: Rehearsal, now: float) -> str:
 def backup_name(written: float, now: float) -> str:
     """In UTC, as schedules are, and with the date unless that is today's."""
     if not written:
-        return "the newest backup"
+        return "a backup"
     is_today = time.gmtime(written)[:3] == time.gmtime(now)[:3]
     return f"the backup of {time.strftime('%H:%M' if is_today else '%Y-%m-%d %H:%M', time.gmtime(written))} UTC"
 

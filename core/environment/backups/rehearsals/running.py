@@ -5,10 +5,12 @@ from __future__ import annotations
 import asyncio
 import json
 import time
+import zlib
 from collections.abc import AsyncGenerator, Mapping, Sequence
 from contextlib import ExitStack, aclosing
 from dataclasses import replace
 from typing import Any
+from zipfile import BadZipFile
 
 from core.cluster.agent.gondolier_backup.rehearsal_jobs import (
     END_OF_ARCHIVE,
@@ -41,6 +43,10 @@ Results = dict[str, list[Rehearsal]]
 """By machine; under "", those of volumes that no machine has."""
 
 _CHUNK, _PAUSE, _SURVEY_SECONDS = 1 << 20, 0.5, 90
+
+
+class _Unreadable(Exception):
+    """No `OSError`, which the connection would take for its own."""
 
 
 async def rehearse_component(
@@ -97,7 +103,10 @@ async def _run(
 ) -> list[Rehearsal]:
     """The results have this computer's time, like the rest of the home's records."""
     async with aclosing(_input(job, backup, members, connection.name, report)) as chunks:
-        results = read_results(await _answer(connection, job_command(), chunks, TREE_TIMEOUT))
+        try:
+            results = read_results(await _answer(connection, job_command(), chunks, TREE_TIMEOUT))
+        except _Unreadable as error:
+            results = job.ended_by(str(error), 0)
     return [replace(each, time=time.time(), problem=redact(each.problem), log=redact(each.log)) for each in results]
 
 
@@ -107,10 +116,13 @@ async def _input(
     yield opening(job)
     for data, member in zip(job.volumes, members, strict=True):
         report(f"unpacking a copy of {data.name} on {machine}")
-        with ExitStack() as stack:
-            archive = await asyncio.to_thread(stack.enter_context, backup.member(member))
-            while chunk := await asyncio.to_thread(archive.read, _CHUNK):
-                yield frame(chunk)
+        try:
+            with ExitStack() as stack:
+                archive = await asyncio.to_thread(stack.enter_context, backup.member(member))
+                while chunk := await asyncio.to_thread(archive.read, _CHUNK):
+                    yield frame(chunk)
+        except (OSError, BadZipFile, zlib.error) as error:
+            raise _Unreadable(f"volume {data.name} cannot be read from the backup: {error}") from error
         yield END_OF_ARCHIVE
     report(f"starting {', '.join(container.name for container in job.judged)} on the copy, without a network")
     while True:

@@ -119,6 +119,9 @@ class ScheduledBackup(UnlockedExport):
             with self._small_part.member(name) as content:
                 yield content
 
+    def size_of(self, name: str) -> int:
+        return next(saved.size for volume, (_, saved) in self._volumes.items() if volume.member == name)
+
     def _snapshot(self, name: str) -> IO[bytes]:
         if name not in self._fetched:
             self._fetched[name] = self._fetch(name.removeprefix(SNAPSHOTS), self._etcd[name])
