@@ -14,10 +14,10 @@ from pathlib import Path
 
 import pytest
 
-from core.cluster.agent.gondolier_backup import trees
+from core.cluster.agent.gondolier_backup import shadow, trees
 from core.cluster.agent.gondolier_backup.restic import ResticError
 from core.cluster.agent.gondolier_backup.service import Postponed
-from tests.unit.agent.saving import Host, needs_restic, state_of
+from tests.unit.agent.saving import Host, change, needs_restic, state_of
 
 pytestmark = needs_restic
 
@@ -27,8 +27,9 @@ ACL = struct.pack("<I" + "HHi" * 5, 2, 1, 7, -1, 2, 6, 1234, 4, 5, -1, 16, 7, -1
 
 @pytest.fixture
 def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Host:
-    """Files that were written a moment ago count as old, or every one would be read again."""
+    """Files that were written a moment ago count as old, or every one would be read again. Pieces are small."""
     monkeypatch.setattr(trees, "MARGIN", 0)
+    monkeypatch.setattr(shadow, "PIECE", MB)
     return Host(tmp_path)
 
 
@@ -77,29 +78,6 @@ def test_a_volume_comes_back_with_all_that_tar_keeps(any_host: Host, monkeypatch
     assert state_of(any_host.restored("bare")) == state_of(any_host.volume("bare"))
 
 
-def change(volume: Path, chance: random.Random) -> None:
-    paths = sorted(volume.rglob("*"))
-    folders = [volume, *(path for path in paths if path.is_dir() and not path.is_symlink())]
-    path, new = chance.choice(paths or [volume / "a"]), chance.choice(folders) / chance.choice(["a", "a.b", "b", "c"])
-    is_file, action = path.is_file() and not path.is_symlink(), chance.randrange(8)
-    if action == 0 and is_file:
-        before = path.stat()
-        path.write_bytes(chance.randbytes(before.st_size))
-        os.utime(path, ns=(before.st_atime_ns, before.st_mtime_ns))
-    elif action == 1 and is_file:
-        path.chmod(chance.randrange(0o777))
-    elif not (path.is_relative_to(new) or new.is_relative_to(path)) or not paths:
-        shutil.rmtree(new) if new in folders else new.unlink(missing_ok=True)
-        if action == 2 and paths:
-            path.rename(new)
-        elif action == 3 and is_file:
-            new.hardlink_to(path)
-        elif action == 4:
-            new.symlink_to("nowhere")
-        else:
-            new.mkdir() if action == 5 else new.write_bytes(chance.randbytes(chance.choice([0, 100, 70_000])))
-
-
 def test_each_backup_follows_random_changes_also_between_its_passes(host: Host) -> None:
     chance, volume = random.Random(os.environ.get("GONDOLIER_TEST_SEED", "0")), host.volume("data")
     states: list[dict[Path, object]] = []
@@ -107,23 +85,25 @@ def test_each_backup_follows_random_changes_also_between_its_passes(host: Host) 
     def meanwhile() -> bool:
         """It is asked before the freeze, and after it."""
         states.append(state_of(volume))
-        for _ in range(12):
-            change(volume, chance)
+        for _ in range(25):
+            change(volume, chance, MB)
         return False
 
-    for time in range(1, 6):
+    for time in range(1, 4):
         assert host.save(time, meanwhile).failures == []
         assert state_of(host.restored("data")) == states[-1]
-    assert [is_complete for _, is_complete in host.snapshots()] == [True] * 5
+    assert [is_complete for _, is_complete in host.snapshots()] == [True] * 3
 
 
-def test_only_changed_files_are_read_and_the_shadow_takes_no_space(host: Host) -> None:
-    for name in "abc":
-        (host.volume("data") / name).write_bytes(os.urandom(MB))
+def test_only_changed_files_and_pieces_are_read_and_the_shadow_takes_no_space(host: Host) -> None:
+    for name, size in (("same", 1), ("other", 1), ("large", 4)):
+        (host.volume("data") / name).write_bytes(os.urandom(size * MB))
     host.back_up(1)
-    (host.volume("data") / "b").write_bytes(os.urandom(MB))
+    for name in ("other", "large"):
+        with (host.volume("data") / name).open("r+b") as file:
+            file.write(b"a change in the first piece")
     host.back_up(2)
-    assert summary_of(host)["files_unmodified"] == 2
+    assert summary_of(host)["files_unmodified"] == 1 + 3
     assert host.remains() < MB / 10
     assert state_of(host.restored("data")) == state_of(host.volume("data"))
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import random
 import shutil
 import stat
 import subprocess
@@ -80,3 +81,36 @@ def _state(path: Path) -> tuple[object, ...]:
     names = sorted(os.listxattr(path, follow_symlinks=False))
     attributes = [(name, os.getxattr(path, name, follow_symlinks=False)) for name in names]
     return status.st_mode, status.st_uid, status.st_gid, status.st_mtime_ns, status.st_rdev, content, attributes
+
+
+def change(volume: Path, chance: random.Random, piece: int) -> None:
+    """Change an entry at random; files have up to four pieces."""
+    paths = sorted(volume.rglob("*"))
+    folders = [volume, *(path for path in paths if path.is_dir() and not path.is_symlink())]
+    path, new = (
+        chance.choice(paths or [volume / "a"]),
+        chance.choice(folders) / chance.choice(["a", "a.b", "b", "00000000"]),
+    )
+    is_file, action = path.is_file() and not path.is_symlink(), chance.randrange(12)
+    if action == 0 and is_file:
+        before = path.stat()
+        path.write_bytes(chance.randbytes(before.st_size))
+        os.utime(path, ns=(before.st_atime_ns, before.st_mtime_ns))
+    elif action == 1 and is_file:
+        path.chmod(chance.randrange(0o777))
+    elif action >= 8 and is_file:
+        with path.open("r+b") as file:
+            file.seek(chance.randrange(4 * piece))
+            file.truncate() if action == 8 else file.write(chance.randbytes(50))
+    elif not (path.is_relative_to(new) or new.is_relative_to(path)) or not paths:
+        shutil.rmtree(new) if new in folders else new.unlink(missing_ok=True)
+        if action == 2 and paths:
+            path.rename(new)
+        elif action == 3 and is_file:
+            new.hardlink_to(path)
+        elif action == 4:
+            new.symlink_to("nowhere")
+        else:
+            new.mkdir() if action == 5 else new.write_bytes(
+                chance.randbytes(chance.choice([0, 100, piece, 3 * piece - 1]))
+            )

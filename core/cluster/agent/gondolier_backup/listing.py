@@ -11,7 +11,7 @@ import stat
 import struct
 import tarfile
 from collections.abc import Iterable, Iterator, Sequence
-from typing import IO, NamedTuple
+from typing import IO, Any, NamedTuple
 
 CHUNK = 1 << 20
 _BLOCK = tarfile.BLOCKSIZE
@@ -27,12 +27,22 @@ _TYPES = {
 }
 
 
+class Piece(NamedTuple):
+    """A file of a snapshot, with all or a part of a volume's file. `copied` identifies the attempt that wrote it."""
+
+    path: str
+    offset: int
+    size: int
+    copied: int = 0
+    digest: str = ""
+
+
 class Entry(NamedTuple):
     """Texts have a character for each byte, and times are in nanoseconds. The root's `path` is empty.
 
     `ctime` is 0 if a later change might not show in it. `shared` identifies a file with several names. `extents` are
     the offsets and lengths of a file's data if it has holes, and `device` has a device's two numbers.
-    `copied` identifies the attempt that last copied a file.
+    A large file is saved as a directory of pieces, whose fields are in `split`; any other is one, with `copied`.
     """
 
     path: str
@@ -49,6 +59,13 @@ class Entry(NamedTuple):
     extents: Sequence[Sequence[int]] | None = None
     device: Sequence[int] = (0, 0)
     copied: int = 0
+    split: Sequence[Sequence[Any]] = ()
+
+    @property
+    def pieces(self) -> list[Piece]:
+        if self.split:
+            return [Piece(f"{self.path}/{number:08}", *fields) for number, fields in enumerate(self.split)]
+        return [Piece(self.path, 0, self.size, self.copied)] if self.is_file else []
 
     @property
     def is_file(self) -> bool:
@@ -79,7 +96,7 @@ def archive_of(listing: Iterable[bytes], dump: IO[bytes]) -> Iterator[bytes]:
             if first != entry.path:
                 yield _header(entry, tarfile.LNKTYPE, 0, {"linkpath": f"./{first}"})
             elif entry.is_file:
-                yield from _file(entry, _content(contents, entry))
+                yield from _file(entry, _Content(contents, entry))
             else:
                 link = {"linkpath": entry.target} if entry.target else {}
                 yield _header(entry, _TYPES[stat.S_IFMT(entry.mode)], 0, link)
@@ -87,18 +104,36 @@ def archive_of(listing: Iterable[bytes], dump: IO[bytes]) -> Iterator[bytes]:
         pass
 
 
-def _content(contents: tarfile.TarFile, entry: Entry) -> IO[bytes]:
+class _Content:
+    """A file's bytes, from the next members of restic's archive with the names of its pieces."""
+
+    def __init__(self, contents: tarfile.TarFile, entry: Entry) -> None:
+        self._pieces = (_member(contents, piece) for piece in entry.pieces)
+        self._piece = next(self._pieces)
+
+    def chunks(self, size: int) -> Iterator[bytes]:
+        while size:
+            if chunk := self._piece.read(min(size, CHUNK)):
+                size -= len(chunk)
+                yield chunk
+            elif following := next(self._pieces, None):
+                self._piece = following
+            else:
+                raise tarfile.ReadError("a file is shorter than it was listed")
+
+
+def _member(contents: tarfile.TarFile, piece: Piece) -> IO[bytes]:
     while member := contents.next():
         # It would keep every header.
         contents.members.clear()  # type: ignore[attr-defined]
-        if member.name.encode(errors="surrogateescape") == as_bytes(entry.path):
-            if member.size == entry.size and (content := contents.extractfile(member)):
+        if member.name.encode(errors="surrogateescape") == as_bytes(piece.path):
+            if member.size == piece.size and (content := contents.extractfile(member)):
                 return content
             break
-    raise tarfile.ReadError(f"the file {entry.path!r} is missing, or has another size")
+    raise tarfile.ReadError(f"the file {piece.path!r} is missing, or has another size")
 
 
-def _file(entry: Entry, content: IO[bytes]) -> Iterator[bytes]:
+def _file(entry: Entry, content: _Content) -> Iterator[bytes]:
     """One with holes has the format 1.0 of GNU tar's manual, "Storing Sparse Files"."""
     extents, records, table = entry.extents, {}, b""
     if extents is None:
@@ -112,15 +147,11 @@ def _file(entry: Entry, content: IO[bytes]) -> Iterator[bytes]:
     yield _header(entry, tarfile.REGTYPE, size, records) + table
     position = 0
     for offset, length in extents:
-        for _ in _chunks(content, offset - position):
+        for _ in content.chunks(offset - position):
             pass
-        yield from _chunks(content, length)
+        yield from content.chunks(length)
         position = offset + length
     yield bytes(-size % _BLOCK)
-
-
-def _chunks(content: IO[bytes], size: int) -> Iterator[bytes]:
-    return (content.read(min(CHUNK, size - done)) for done in range(0, size, CHUNK))
 
 
 def _header(entry: Entry, kind: bytes, size: int, records: dict[str, str]) -> bytes:

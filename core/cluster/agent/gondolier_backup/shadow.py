@@ -16,12 +16,15 @@ import time
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass
+from itertools import chain, repeat
 from pathlib import Path
 
-from .listing import CHUNK, Entry, as_bytes, decode_entry
+from .copying import Original
+from .listing import Entry, Piece, as_bytes, decode_entry
 from .trees import GONE, Item, describe, opened, require_older, walk, write_back
 
-_PAGES = 1 << 16
+PIECE = 128 << 20
+"""Of a larger file, only the pieces that have changed are copied. Smaller ones would cut more of restic's chunks."""
 
 
 @dataclass
@@ -42,6 +45,7 @@ class Shadow:
         self.folder = _home(shadows, Path(directory)) or self._entry
         self.data, self.listing, self.totals = self.folder / "data", self.folder / "listing", Totals()
         self._device = self._settled = self._still = 0
+        self._removed = "/"
 
     def open(self, parent: str) -> None:
         """Begin to work on it. It starts empty unless it is at rest, and was last saved in the snapshot `parent`."""
@@ -68,11 +72,11 @@ class Shadow:
     def rest(self, snapshot: str) -> None:
         """Free the space of the files that are now in this snapshot."""
         for _, entry in _lines(self.listing):
-            if entry.copied == self._attempt and entry.size:
-                with opened(self._copy_of(entry), os.O_WRONLY) as file:
+            for piece in (piece for piece in entry.pieces if piece.copied == self._attempt and piece.size):
+                with opened(self._copy_of(piece.path), os.O_WRONLY) as file:
                     status = os.fstat(file)
                     os.ftruncate(file, 0)
-                    os.ftruncate(file, entry.size)
+                    os.ftruncate(file, piece.size)
                     os.utime(file, ns=(status.st_atime_ns, status.st_mtime_ns))
         (self.folder / "saved").write_text(snapshot)
 
@@ -80,15 +84,16 @@ class Shadow:
         _discard(self._entry)
 
     def _update(self) -> None:
-        self.totals, self._device = Totals(), Path(self._directory).stat().st_dev
+        self.totals, self._removed, self._device = Totals(), "/", Path(self._directory).stat().st_dev
         draft = self.listing.with_suffix(".new")
         with draft.open("wb") as lines:
             for item, line, old in _paired(walk(self._directory), _lines(self.listing)):
                 if entry := self._follow(item, old):
                     lines.write(line if entry is old else entry.encode())
-                    self.totals.files += entry.is_file
-                    self.totals.size += entry.size
-                    self.totals.hollow += entry.is_file and entry.copied != self._attempt
+                    for piece in entry.pieces:
+                        self.totals.files += 1
+                        self.totals.size += piece.size
+                        self.totals.hollow += piece.copied != self._attempt
         draft.replace(self.listing)
 
     def _follow(self, item: Item | None, old: Entry | None) -> Entry | None:
@@ -96,49 +101,67 @@ class Shadow:
             require_older(item.path, item.status, self._still)
         if item and old and _is_unchanged(item.status, old):
             return old
-        if old and not (item and stat.S_IFMT(item.status.st_mode) == stat.S_IFMT(old.mode)):
-            self._remove(old)
+        if old and not (item and _has_same_shape(item.status, old)):
+            if not old.path.startswith(self._removed):
+                _remove(self._copy_of(old.path))
+                self._removed = f"{old.path}/"
             old = None
         try:
             return self._take(item, old) if item else None
         except OSError as error:
             if self._still or error.errno not in GONE or not item or stat.S_ISDIR(item.status.st_mode):
                 raise
-            _unlink(os.fsencode(self.data) + b"/" + as_bytes(item.path))
+            _remove(self._copy_of(item.path))
             return None
 
     def _take(self, item: Item, old: Entry | None) -> Entry:
         entry = describe(item)
+        if (stat.S_ISDIR(entry.mode) or entry.size > PIECE) and not old:
+            os.mkdir(self._copy_of(entry.path), 0o700)  # noqa: PTH102
         if entry.is_file:
-            self._copy(item, entry, is_there=old is not None and old.copied == self._attempt)
-        elif stat.S_ISDIR(entry.mode) and not old:
-            os.mkdir(self._copy_of(entry), 0o700)  # noqa: PTH102
+            entry = self._copy(item, entry, old.pieces if old else [])
         is_settled = entry.ctime < self._settled and item.status.st_dev == self._device
-        return entry._replace(ctime=entry.ctime if is_settled else 0, copied=self._attempt if entry.is_file else 0)
+        return entry if is_settled else entry._replace(ctime=0)
 
-    def _copy(self, item: Item, entry: Entry, *, is_there: bool) -> None:
-        target = self._copy_of(entry)
-        if is_fresh := not is_there or entry.extents is not None:
-            _unlink(target)
-        self._require_room(min(entry.size, item.status.st_blocks * 512) - (0 if is_fresh else os.lstat(target).st_size))
-        with opened(item.name, parent=item.parent) as source, opened(target, os.O_RDWR | os.O_CREAT) as copy:
-            if not os.path.samestat(os.fstat(source), item.status):
+    def _copy(self, item: Item, entry: Entry, former: list[Piece]) -> Entry:
+        if entry.size > PIECE:
+            entry = entry._replace(split=[(at, min(PIECE, entry.size - at)) for at in range(0, entry.size, PIECE)])
+        with opened(item.name, parent=item.parent) as file:
+            if not os.path.samestat(os.fstat(file), item.status):
                 raise FileNotFoundError(errno.ENOENT, "it was replaced while it was read", item.name)
-            os.ftruncate(copy, entry.size)
-            for offset, length in [(0, entry.size)] if entry.extents is None else entry.extents:
-                (_transfer if is_fresh else _mend)(source, copy, offset, offset + length)
+            pairs = zip(entry.pieces, chain(former, repeat(None)), strict=False)
+            pieces = [
+                self._renew(Original.of(file, entry, piece), piece, old, bool(entry.split)) for piece, old in pairs
+            ]
             if self._still:
-                require_older(item.path, os.fstat(source), self._still)
+                require_older(item.path, os.fstat(file), self._still)
+        for surplus in former[len(pieces) :]:
+            _remove(self._copy_of(surplus.path))
+        return entry._replace(split=[it[1:] for it in pieces]) if entry.split else entry._replace(copied=self._attempt)
 
-    def _remove(self, entry: Entry) -> None:
-        if stat.S_ISDIR(entry.mode):
-            with suppress(FileNotFoundError, NotADirectoryError):
-                shutil.rmtree(self._copy_of(entry))
-        elif entry.is_file:
-            _unlink(self._copy_of(entry))
+    def _renew(self, original: Original, piece: Piece, old: Piece | None, is_split: bool) -> Piece:
+        """A piece that changes during the backup gets no digest, so that applications do not wait for one."""
+        target, digest = self._copy_of(piece.path), ""
+        if old and old.copied == self._attempt and original.size == piece.size:
+            self._require_room(piece.size - old.size)
+            with opened(target, os.O_RDWR) as copy:
+                os.ftruncate(copy, piece.size)
+                differs = original.mend(copy) or old.size != piece.size
+            return piece._replace(copied=old.copied, digest="" if differs else old.digest)
+        if old and old.digest and old.size == piece.size and old.digest == original.digest():
+            return old
+        _remove(target)
+        self._require_room(original.size)
+        with opened(target, os.O_RDWR | os.O_CREAT) as copy:
+            os.ftruncate(copy, piece.size)
+            if is_split and not self._still:
+                digest = original.digest(copy)
+            else:
+                original.transfer(copy)
+        return piece._replace(copied=self._attempt, digest=digest)
 
-    def _copy_of(self, entry: Entry) -> bytes:
-        return os.fsencode(self.data) + b"/" + as_bytes(entry.path)
+    def _copy_of(self, path: str) -> bytes:
+        return os.fsencode(self.data) + b"/" + as_bytes(path)
 
     def _require_room(self, size: int) -> None:
         disk = os.statvfs(self.folder)
@@ -203,29 +226,14 @@ def _is_unchanged(status: os.stat_result, old: Entry) -> bool:
     return bool(old.ctime) and now == (old.ctime, old.mtime, old.inode, old.mode, old.size)
 
 
-def _unlink(path: bytes) -> None:
-    with suppress(FileNotFoundError, NotADirectoryError):
-        os.unlink(path)  # noqa: PTH108
+def _has_same_shape(status: os.stat_result, old: Entry) -> bool:
+    is_split = stat.S_ISREG(status.st_mode) and status.st_size > PIECE
+    return (stat.S_IFMT(status.st_mode), is_split) == (stat.S_IFMT(old.mode), bool(old.split))
 
 
-def _transfer(source: int, copy: int, start: int, end: int) -> None:
-    """XFS and Btrfs share the blocks instead of copying them."""
+def _remove(path: bytes) -> None:
     try:
-        while start < end and (done := os.copy_file_range(source, copy, end - start, start, start)):
-            start += done
-    except OSError as error:
-        if error.errno not in (errno.EXDEV, errno.EINVAL, errno.ENOSYS, errno.ENOTSUP):
-            raise
-        _mend(source, copy, start, end)
-
-
-def _mend(source: int, copy: int, start: int, end: int) -> None:
-    """Write only what differs: a database changes few pages of a large file, and disks read faster than they write."""
-    for offset in range(start, end, _PAGES):
-        if offset % (8 * CHUNK) == 0:
-            for file in (source, copy):
-                os.posix_fadvise(file, offset, 16 * CHUNK, os.POSIX_FADV_WILLNEED)
-        size = min(_PAGES, end - offset)
-        content = os.pread(source, size, offset)
-        if content != os.pread(copy, size, offset) and os.pwrite(copy, content, offset) < len(content):
-            raise OSError(errno.ENOSPC, "there is no room for a copy")
+        with suppress(FileNotFoundError):
+            os.unlink(path)  # noqa: PTH108
+    except IsADirectoryError:
+        shutil.rmtree(path)
