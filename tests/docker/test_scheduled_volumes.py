@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import json
 import shutil
+import tarfile
 from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
 
-from core.cluster.agent.gondolier_backup.settings import FOLDER, REQUEST, STATUS
+from core.cluster.agent.gondolier_backup.restic import Restic
+from core.cluster.agent.gondolier_backup.settings import FOLDER, REQUEST, SETTINGS, STATUS, decode_settings
 from tests.kubernetes.lab import Lab, Wire, registry_running
 from tests.kubernetes.probes import eventually
 from tests.mirror.gate import DOCKER_IMAGES
@@ -82,12 +83,13 @@ def test_a_service_that_is_killed_during_the_freeze_leaves_the_writer_running(ho
     shell(host, "systemctl start gondolier-backup")
 
 
-def test_both_volumes_are_of_one_moment(host: Lab, tmp_path: Path) -> None:
+def test_both_volumes_are_of_one_moment(host: Lab) -> None:
     host.run("backup", NAME)
-    for name in ("log", "tables"):
-        words = ("--volume", f"box/{name}", "--to", str(tmp_path / name), "--yes")
-        host.run("restore", f"s3://{BUCKET}/{NAME}", *words, "--passphrase-file", str(host.home / "secrets/passphrase"))
-    log, tables = ((tmp_path / name / "rows").stat().st_size for name in ("log", "tables"))
+    restic, sizes = Restic(decode_settings(shell(host, f"cat {SETTINGS}")).repository), []
+    for volume in (part := restic.parts()[-1]).volumes:
+        with restic.open_archive(part, volume) as content, tarfile.open(fileobj=content, mode="r|") as archive:
+            sizes += [entry.size for entry in archive if entry.name == "./rows"]
+    log, tables = sizes
     assert tables > 0
     assert log - tables in (0, len("row\n"))
     assert int(shell(host, f"du -sm {FOLDER}/shadows").split()[0]) < 5
