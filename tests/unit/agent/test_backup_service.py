@@ -145,6 +145,17 @@ def test_a_killed_attempt_is_made_again_after_its_locks_are_removed(machine: Fak
     assert [call for call in machine.calls if call != "publish"] == ["prepare", "save"]
 
 
+def test_a_service_that_dies_again_and_again_says_so_and_pauses(machine: Fake) -> None:
+    machine.errors = {"save": MemoryError()}
+    for _ in range(3):
+        with pytest.raises(MemoryError):
+            machine.run(DAY)
+    assert "ended 3 times" in machine.run(9 * MINUTE).failure
+    machine.errors = {}
+    status = machine.run(MINUTE)
+    assert (status.saved, status.failure, status.kills) == (THREE, "", 0)
+
+
 def test_a_volume_that_fails_keeps_the_age_of_its_last_copy(machine: Fake) -> None:
     machine.outcome = Outcome(["other"], {"data": "unreadable"}, ["volume data: unreadable"])
     status = machine.run(20 * HOUR)

@@ -52,8 +52,9 @@ class Node:
 
     def claims(self) -> Found:
         """Every directory of a claim, also if no pod uses it; which copy is the real one is decided when it is read."""
-        names = json.loads(self._memory.read_text() or "{}") if self._memory.exists() else {}
-        found = Found()
+        names, found = dict[str, list[str]](), Found()
+        with suppress(FileNotFoundError, ValueError):
+            names = json.loads(self._memory.read_text())
         with suppress(OSError):
             for volume in self._used_volumes():
                 if str(Path(_directory(volume)).parent) in self._roots:

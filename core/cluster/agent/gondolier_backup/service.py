@@ -12,10 +12,11 @@ from core.support.cron import parse_schedule
 
 from .parts import Part, backup_at, expired
 from .restic import LOCKED
-from .settings import REQUEST, RUN_MARK, RUN_MARK_SECONDS, STATUS, Settings
+from .settings import NAME, REQUEST, RUN_MARK, RUN_MARK_SECONDS, STATUS, Settings
 from .status import Rehearsal, Status, clock, decode_status, encode_status
 
 _MINUTE, _HOUR, _DAY = 60, 3600, 86400
+_KILLS = 3
 _FIRST_DELAY, _LONGEST_DELAY, _PUBLISHING = 10, 600, 180
 
 
@@ -90,7 +91,8 @@ class Service:
         self._tidy, self._refusals = math.inf, 0
         # The schedule may have changed, or the clock.
         due = self._next(now) if self.status.due > now + _MINUTE else self.status.due
-        self._update(due=due, running=False, rehearsals=self.status.rehearsals if self._rehearsals else ())
+        rehearsals, kills = self.status.rehearsals if self._rehearsals else (), self.status.kills + self.status.running
+        self._update(due=due, running=False, rehearsals=rehearsals, kills=kills)
 
     def tick(self) -> None:
         """Do what is due; what fails stays due."""
@@ -121,8 +123,13 @@ class Service:
             self._rehearse()
 
     def _attempt(self, time: int, *, requested: bool = False) -> None:
-        self._update(running=True, due=min(self.status.due or time, time))
-        done = {"requested": time} if requested else {}
+        due, done = min(self.status.due or time, time), {"kills": 0} | ({"requested": time} if requested else {})
+        if self.status.kills >= _KILLS:
+            # Such as for want of memory. Else it would freeze the applications at every restart, and never say why.
+            self._fail(time, f"{NAME} ended {_KILLS} times during it; see its log", _LONGEST_DELAY, done | {"due": due})
+            self._retry += _LONGEST_DELAY
+            return
+        self._update(running=True, due=due)
         try:
             if self._is_in_doubt:
                 # No application is frozen again while the store is away.

@@ -36,7 +36,7 @@ class Status:
     `failed` when; `running` is true during an attempt. `volumes` has the time of each volume's last copy by its name,
     and `omitted` why a volume of this machine is in none. `retention` is why old backups could not be deleted.
     `rehearsed`, `pruned` and `requested` are the last times of these that the machine has dealt with.
-    `repository` is a digest of the place that all this is about.
+    `repository` is a digest of the place that all this is about, and `kills` counts interrupted attempts in a row.
     """
 
     saved: float = 0
@@ -52,6 +52,7 @@ class Status:
     pruned: float = 0
     requested: float = 0
     repository: str = ""
+    kills: int = 0
 
 
 def encode_status(status: Status) -> str:
