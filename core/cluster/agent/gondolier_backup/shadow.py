@@ -23,7 +23,7 @@ from .copying import Original
 from .listing import Entry, Piece, as_bytes, decode_entry
 from .trees import GONE, Item, describe, opened, require_older, walk, write_back
 
-PIECE = 128 << 20
+PIECE = 32 << 20
 """Of a larger file, only the pieces that have changed are copied. Smaller ones would cut more of restic's chunks."""
 
 
