@@ -5,6 +5,7 @@ from __future__ import annotations
 import shutil
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -94,6 +95,22 @@ def test_the_home_restores_with_what_its_document_names(site: Computer) -> None:
     site.write("later", *canaries.CANARIES[:3], canaries.FILES)
     site.run(f"restore {name} --yes")
     assert site.write("after", *canaries.CANARIES[:3], canaries.FILES) == {"saved"}
+
+
+def test_status_has_the_age_of_each_volume_or_says_that_its_machine_is_silent(site: Computer) -> None:
+    def data() -> dict[str, Any]:
+        components = site.home.json("status", "lab")["components"]
+        return {f"{part['name']}/{each['name']}": each for part in components for each in part["data"]}
+
+    site.write("aged")
+    name = site.back_up()
+    (written,) = [each["time"] for each in site.home.json("backups", FOLDER) if each["file"] == name]
+    assert [each["saved"] for each in data().values()] == [written] * 3
+    site.run("simulator inject connection-refused lab/box")
+    silent, shown = data(), site.run("status lab")
+    site.run("simulator clear --all")
+    assert [name for name, each in silent.items() if each["may_be_newer"]] == ["box/files"]
+    assert "in no backup" not in shown
 
 
 def test_a_volume_that_was_not_saved_comes_from_an_earlier_backup(site: Computer) -> None:

@@ -35,9 +35,12 @@ async def empty_volume_losses(
     for host in context.hosts.values():
         volumes += await _missing_docker_volumes(context, host)
     for name in (*context.clusters, *context.hosts):
-        volumes += [
-            each for each in _host_paths(context, name, listed.get(name)) if await _is_empty_path(context, each)
-        ]
+        paths = (
+            [each for each in listed[name] if each.kind == "host-path"]
+            if name in listed
+            else _possible_paths(context, source, name)
+        )
+        volumes += [each for each in paths if await _is_empty_path(context, each)]
     restored = {(each.component, each.name) for each in await target_volumes(context, source.volumes)}
     saved = {(each.component, each.name) for each in saved_volumes(source.backup)} if source.backup else set()
     return [
@@ -118,15 +121,14 @@ async def _missing_docker_volumes(context: EnvironmentContext, host: HostContext
     return [volume for volume in volumes if volume.name not in present]
 
 
-def _host_paths(context: EnvironmentContext, component: str, listed: Sequence[Volume] | None) -> list[Volume]:
-    """Those that had data; if the file does not say, the declared ones of the machines that are gone."""
-    if listed is not None:
-        return [each for each in listed if each.kind == "host-path"]
+def _possible_paths(context: EnvironmentContext, source: RestoreSource, component: str) -> list[Volume]:
+    """For a file that does not say what data there was: the declared paths that it lacks, on machines that are gone."""
+    restored = {volume.directory for volume in source.volumes if volume.component == component}
     return [
         host_path_volume(component, machine, path, on_docker_host=component in context.hosts)
         for machine in _application_machines(context, component)
         for path in data_paths(declared_host_paths(context.environment, component))
-        if not is_usable(context.machines.get(machine))
+        if path not in restored and not is_usable(context.machines.get(machine))
     ]
 
 

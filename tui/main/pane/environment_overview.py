@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from core.api.data_ages import age_of_copy, data_title
-from core.api.health import impact_parts
+from core.api.health import BACKUPS_ON_SCHEDULE, impact_parts
 from core.api.home.versions import KnownVersions
 from core.api.status import EndpointStatus
 from tui.main.pane.facts import detail_rows, machines_of, member_rows, parts_of
@@ -83,7 +83,13 @@ def _upkeep_rows(line: TreeLine, readings: Readings, hints: Hints, now: float) -
         return
     if environment.draft and not line.branch.running:
         yield Row("draft", "has changes that are not deployed", hint=hints.action("draft", "Show them"))
-    yield Row("last backup", _backup_text(line, readings, now), hint=hints.action("backup"))
+    # The machines' backup by hands are in no journal; their condition has the last one.
+    is_scheduled = any(condition.type == BACKUPS_ON_SCHEDULE for condition in environment.conditions)
+    yield Row(
+        "backup by hand" if is_scheduled else "last backup",
+        _backup_text(line, readings, now),
+        hint=hints.action("backup"),
+    )
     yield from _data_rows(line, now)
     for condition in environment.conditions:
         yield Row(condition.type, condition.message, "ready" if condition.status == "True" else "degraded")
