@@ -30,7 +30,7 @@ PODS = ("whole", "part", "local")
 def bare_pod(name: str, source: dict[str, Any], **mount: str) -> dict[str, Any]:
     container = IDLE | {"volumeMounts": [{"name": "data", "mountPath": "/data", **mount}]}
     spec = {"containers": [container], "volumes": [{"name": "data", **source}]}
-    return {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "labels": {"id": name}}, "spec": spec}
+    return {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "labels": {"story": name}}, "spec": spec}
 
 
 def document(lab: Lab) -> str:
@@ -43,7 +43,8 @@ def document(lab: Lab) -> str:
     ]
     components = [
         cluster | alone | {"registry": {"mirror": lab.registry}},
-        pod("whole", IDLE | {"volumes": {"/data": {"kind": "host-path", "path": "/srv/uploads"}}}),
+        pod("whole", IDLE | {"volumes": {"/data": {"kind": "host-path", "path": "/srv/uploads"}}})
+        | {"labels": {"story": "whole"}},
         {"kind": "KubernetesManifest", "name": "raw", "cluster": "alpha", "manifests": manifests},
     ]
     return json.dumps({"environment": NAME, "provider": {"kind": "nspawn", "subnet": SUBNET}, "components": components})
@@ -51,7 +52,7 @@ def document(lab: Lab) -> str:
 
 def in_pods(lab: Lab, script: str) -> list[str]:
     """The output of a script in each pod; empty for one that does not run."""
-    containers = (f"$(crictl ps -q --pod $(crictl pods -q --state ready --label id={name}))" for name in PODS)
+    containers = (f"$(crictl ps -q --pod $(crictl pods -q --state ready --label story={name}))" for name in PODS)
     return [
         lab.ssh(NAME, MACHINE, f"crictl exec {container} sh -c '{script}'", False).strip() for container in containers
     ]

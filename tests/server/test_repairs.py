@@ -187,8 +187,7 @@ def test_a_machine_that_may_have_a_host_path_is_left_to_a_person(lab: Watched) -
     assert f"▲ host path {other}:/srv/uploads" in gondolier(lab.server.home, "status lab")
     lab.shell(other, "systemctl disable --now kubelet")
     lab.inject("connection-refused", other)
-    message = lab.told("task")["task"]["message"]
-    assert "needs a person" in message and f"alpha/{other}:/srv/uploads" in message
+    assert f"alpha/{other}:/srv/uploads" in lab.told("task", "needs a person")["task"]["message"]
     asyncio.run(Client(lab.server.home.path).request("clear", int))
     assert lab.shell(other, "cat /srv/uploads/f") == "photo\n"
     lab.deploy(declared())
