@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from core.cluster.context import ClusterContext
+from core.cluster.volumes.copies import EMPTY_START
 from core.cluster.volumes.host_paths import may_run_applications
 from core.cluster.volumes.local import ROOTS
 from core.engine.step import Loss
@@ -105,9 +106,9 @@ async def _is_empty_claim(context: EnvironmentContext, claim: Volume) -> bool:
     """A directory outside of ours may be anything, and counts as lost only with its machine."""
     if claim.directory.rpartition("/")[0] not in ROOTS:
         return not is_usable(context.machines.get(claim.machine))
-    return not _is_silent(context, claim.machine) and all(
-        tree.empty for tree in (await copies_of(context, claim)).values()
-    )
+    # A directory that was never written to has lost nothing, unlike one that stands in for lost data.
+    copies = (await copies_of(context, claim)).values()
+    return not _is_silent(context, claim.machine) and all(tree.empty and tree.stamped == EMPTY_START for tree in copies)
 
 
 async def _missing_docker_volumes(context: EnvironmentContext, host: HostContext) -> list[Volume]:
