@@ -11,6 +11,7 @@ from core.catalogue.kept_images import images_after, kept_image_warnings, save_i
 from core.engine.run import Run, RunRequest, Stage
 from core.engine.step import Change, Graph, Report, Step
 from core.environment.applications.variables import variables_of
+from core.environment.backups.volumes.restore_request import forget_outdated
 from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts.actions import HOST_ACTIONS, act_on_host
 from core.environment.machine_ownership import adopt_encryption_keys
@@ -109,6 +110,7 @@ def deployment(
         save_protection(context.store, context.name, declared)
         save_choice(context.store, context.name, context.only)
         save_images(context.store, context.name, images)
+        forget_outdated(context.store, context.name)
 
     return Run(
         context.store, RunRequest(context.name, action, document, base, draft, prepare=prepare), _stages(context)

@@ -30,7 +30,14 @@ UPDATE environments SET version = version + (document IS NOT ?), document = ?, s
 _RESET = "UPDATE environments SET status = 'new', document = NULL, updated = ? WHERE id = ?"
 _SET_STATUS = "UPDATE environments SET status = ?, updated = ? WHERE id = ?"
 
-_MAINTENANCE_ACTIONS = ("renew-certificates", "rotate-authorities", "rotate-encryption-key", "update-system", "reboot")
+_MAINTENANCE_ACTIONS = (
+    "renew-certificates",
+    "rotate-authorities",
+    "rotate-encryption-key",
+    "update-system",
+    "reboot",
+    "restore-volume",
+)
 
 
 @dataclass(frozen=True, slots=True)

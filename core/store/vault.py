@@ -49,7 +49,7 @@ class Vault:
     """
 
     def __init__(self, directory: Path) -> None:
-        self._directory = directory
+        self.directory = directory
         self._key = directory / "marks.key"
 
     def prepare(self) -> None:
@@ -59,7 +59,7 @@ class Vault:
 
     def find(self, component: str, application: str, variable: str) -> MarkedSecret | None:
         """The generated credential of a variable, or None if it does not exist yet."""
-        content = read_private(self._file(component, application, variable))
+        content = self._content(self._file(component, application, variable))
         return None if content is None else self.mark_secret(content.decode())
 
     def get_or_generate(self, component: str, application: str, variable: str, spec: GeneratedValue) -> MarkedSecret:
@@ -80,17 +80,6 @@ class Vault:
         if self.find_for_claim(scope, claim, variable) is None:
             write_private(self._file(f"{_CLAIMS}/{scope}", claim, variable), secret.text.encode())
 
-    def restore_for_claim(
-        self, scope: str, claim: str, variable: str, *, user: tuple[str, str], saved: Mapping[Path, bytes]
-    ) -> None:
-        """Give a claim the credential that it has among the `saved` files of a backup, if any.
-
-        Older backups have none for claims: then it is that of its `user`, a component and its application.
-        """
-        file = self._file(f"{_CLAIMS}/{scope}", claim, variable)
-        if content := saved.get(file) or saved.get(self._file(*user, variable)):
-            write_private(file, content)
-
     def read(self, reference: SecretReference) -> MarkedSecret:
         """Read one of the operator's secrets.
 
@@ -101,10 +90,50 @@ class Vault:
 
     def mark_secret(self, text: str) -> MarkedSecret:
         """Add a mark to a text; the mark reveals nothing about the text without the environment's key."""
-        key = read_private(self._key)
+        key = self._content(self._key)
         if key is None:
             return MarkedSecret(text, UNMARKED)
         return MarkedSecret(text, hmac.new(key, text.encode(), hashlib.sha256).hexdigest()[:_MARK_LENGTH])
 
     def _file(self, component: str, application: str, variable: str) -> Path:
-        return self._directory / component / application / variable
+        return self.directory / component / application / variable
+
+    def _content(self, file: Path) -> bytes | None:
+        return read_private(file)
+
+
+class SavedVault(Vault):
+    """The vault in a backup's `keys`, for reading."""
+
+    def __init__(self, keys: Mapping[str, bytes]) -> None:
+        super().__init__(Path("secrets"))
+        self._files = {Path(name): content for name, content in keys.items()}
+
+    def of_claim(self, scope: str, claim: str) -> dict[str, str]:
+        """The credentials that belong to the data in a claim, by variable."""
+        directory = self._file(f"{_CLAIMS}/{scope}", claim, "")
+        return {file.name: content.decode() for file, content in self._files.items() if file.parent == directory}
+
+    def _content(self, file: Path) -> bytes | None:
+        return self._files.get(file)
+
+
+class ChangedVault(Vault):
+    """A vault with replaced credentials, which reach the disk only with `write`."""
+
+    def __init__(self, vault: Vault) -> None:
+        super().__init__(vault.directory)
+        self._changes: dict[Path, bytes] = {}
+
+    def replace(self, component: str, application: str, variable: str, text: str) -> None:
+        self._changes[self._file(component, application, variable)] = text.encode()
+
+    def replace_for_claim(self, scope: str, claim: str, variable: str, text: str) -> None:
+        self.replace(f"{_CLAIMS}/{scope}", claim, variable, text)
+
+    def write(self) -> None:
+        for file, content in self._changes.items():
+            write_private(file, content)
+
+    def _content(self, file: Path) -> bytes | None:
+        return self._changes.get(file) or read_private(file)

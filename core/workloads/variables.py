@@ -65,6 +65,10 @@ class Resolver:
         """The values of one application, by variable."""
         return {name: self._value(self._host, application, name) for name in sorted(application.env)}
 
+    def value(self, application: Application, name: str) -> Value:
+        """The value of one variable."""
+        return self._value(self._host, application, name)
+
     def generated(self, application: Application) -> dict[str, str]:
         """The application's own generated credentials that exist, by variable."""
         specs = {name: value for name, value in application.env.items() if isinstance(value, GeneratedValue)}

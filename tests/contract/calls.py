@@ -14,7 +14,7 @@ from typing import Any
 import core.api
 from core.api.backend import BackendApi, ConsoleApi
 from core.api.home.artifacts import BundleOptions
-from core.api.home.backups import RestorePoint
+from core.api.home.backups import RestorePoint, VolumeChoice
 from core.api.home.losses import Consent
 from core.api.home.maintenance import Retention
 from core.api.home.orders import Order
@@ -221,6 +221,8 @@ CALLS: Mapping[str, Mapping[str, Call]] = {
     },
     "restores": {
         "restore_point": raises(Refusal, Path(__file__), passphrase),
+        "volume_point": raises(Refusal, Path(__file__), passphrase, VolumeChoice("ledger")),
+        "extract_volume": raises(Refusal, Path(__file__), passphrase, "ledger", Path(__file__).with_name("nothing")),
         "describe_restore": really_raises(Refusal, RestorePoint("lab", Path(__file__))),
         "restore": raises(Refusal, RestorePoint("lab", Path(__file__)), Lines()),
         "describe_recovery": raises(NotFound, "nope", "alpha"),

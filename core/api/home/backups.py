@@ -59,6 +59,31 @@ class BackupFile:
 
 
 @dataclass(frozen=True, slots=True)
+class VolumeChoice:
+    """One volume of a backup, by its `name` in losses or an end of that.
+
+    It goes to `target`, "ENVIRONMENT[/COMPONENT[/CLAIM]]"; what that leaves out is as in the backup.
+    """
+
+    name: str
+    target: str = ""
+
+    @property
+    def environment(self) -> str:
+        return self.target.partition("/")[0]
+
+    @property
+    def place(self) -> str:
+        """The target without its environment."""
+        return self.target.partition("/")[2].rstrip("/")
+
+
+def is_folder(target: str) -> bool:
+    """Whether a volume's target is a local folder; no environment's name begins like one."""
+    return target.startswith((".", "/", "~"))
+
+
+@dataclass(frozen=True, slots=True)
 class RestorePoint:
     """A backup or a snapshot of `environment` that can be read; a snapshot needs no passphrase.
 
@@ -73,6 +98,8 @@ class RestorePoint:
     onto_draft: bool = False
     notes: tuple[str, ...] = ()
     """How `file` was chosen from a directory."""
+    volume: VolumeChoice | None = field(default=None, kw_only=True)
+    """The only thing to restore, if any; `environment` is then the one that gets it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -232,6 +259,14 @@ class RestoresApi(Protocol):
         Raises:
             Refusal: it is damaged or has no snapshot, or the passphrase is wrong.
         """
+        ...
+
+    async def volume_point(self, file: Location, passphrase: Passphrase, volume: VolumeChoice) -> RestorePoint:
+        """Like `restore_point`, for the restore of one volume. Raises `NotFound` if the file lacks it."""
+        ...
+
+    async def extract_volume(self, file: Location, passphrase: Passphrase, name: str, folder: Path) -> str:
+        """Unpack one volume into a new or empty folder of this computer; returns a message."""
         ...
 
     async def describe_restore(

@@ -32,6 +32,7 @@ class Order:
         document: the draft to deploy, based on version `base`. Without one, a server deploys the current document.
         keys: the keys to rotate.
         file: the file to read or write. On a server, its path is relative to the home.
+        volume: the only volume to restore, and `into` where it goes: "ENVIRONMENT[/COMPONENT[/CLAIM]]".
         accepted: the names of the losses that the user accepts.
         plan: the id of the stored plan that the run must not exceed.
         passphrase: the file's passphrase in UTF-8. A server seals it before it stores the order.
@@ -51,6 +52,8 @@ class Order:
     keys: str = ""
     file: str = ""
     volumes: bool = False
+    volume: str = ""
+    into: str = ""
     roll_back: bool = False
     accepted: tuple[str, ...] = ()
     any_loss: bool = False

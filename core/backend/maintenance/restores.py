@@ -7,12 +7,14 @@ from collections.abc import AsyncIterator, Collection, Sequence
 from contextlib import asynccontextmanager, nullcontext
 from dataclasses import replace
 from functools import partial
+from pathlib import Path
 
-from core.api.home.backups import RestorePoint
+from core.api.home.backups import RestorePoint, VolumeChoice
 from core.api.home.foreground import Outcome
 from core.api.home.printer import Printer
 from core.api.home.prompts import Passphrase
 from core.backend.maintenance.restore_site import Site, open_site, present_document
+from core.backend.maintenance.volume_restores import VolumeRestores, extract, narrowed
 from core.backend.records import Records
 from core.backend.runs.consent import consent_to
 from core.backend.runs.foreground import ForegroundRuns
@@ -37,6 +39,7 @@ from core.environment.backups.restore_source import (
 from core.environment.backups.scheduled.folder import with_login
 from core.environment.backups.snapshots import named_cluster
 from core.environment.backups.volume_index import contents_of
+from core.environment.backups.volumes.extracting import require_empty_folder
 from core.environment.backups.volumes.restore_request import (
     omitted_volumes,
     plan_volume_restore,
@@ -72,6 +75,7 @@ class Restores:
         self._records = records
         self._foreground = foreground
         self._store = records.store
+        self._volumes = VolumeRestores(records, foreground, self._consent)
 
     async def restore_point(self, file: Location, passphrase: Passphrase, *, with_volumes: bool = True) -> RestorePoint:
         """Check a snapshot, or unlock a backup; the passphrase is asked for only if the file is complete."""
@@ -85,6 +89,15 @@ class Restores:
         file = with_login(self._store, file)
         return snapshot_source(self._store, file) if is_single_file(file) else None
 
+    async def volume_point(self, file: Location, passphrase: Passphrase, volume: VolumeChoice) -> RestorePoint:
+        point = await self.restore_point(file, passphrase)
+        return narrowed(point, self._source(point), volume)
+
+    async def extract_volume(self, file: Location, passphrase: Passphrase, name: str, folder: Path) -> str:
+        require_empty_folder(folder)
+        point = await self.restore_point(file, passphrase)
+        return "\n".join([*point.notes, await extract(self._source(point), name, folder)])
+
     def _source(self, point: RestorePoint) -> RestoreSource:
         if source := self._snapshot(point.file):
             return source
@@ -95,6 +108,8 @@ class Restores:
     ) -> list[str]:
         """What a restore would do, in sentences. Raises the `Refusal` that it would, as far as that can be known."""
         source = self._source(point)
+        if point.volume:
+            return await self._volumes.describe(source, point, accepted)
         name, record = source.environment, self._store.environments.get(source.environment)
         is_new = record is None or record.document is None
         intro = self._describe_import(source)
@@ -134,6 +149,8 @@ class Restores:
     ) -> Outcome:
         """Restore from a file that `restore_point` has checked."""
         source = self._source(point)
+        if point.volume:
+            return await self._volumes.restore(source, point, printer, accepted)
         outcome = await self.restore_from(source, printer, accepted, roll_back=roll_back, onto_draft=point.onto_draft)
         if outcome.good and source.backup and source.backup.label:
             # The restored records were written before this backup was verified, so record that again.

@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Mapping
 
 from core.api.backend import BackendApi
 from core.api.home import orders
-from core.api.home.backups import RestorePoint
+from core.api.home.backups import RestorePoint, VolumeChoice
 from core.api.home.foreground import Outcome
 from core.api.home.maintenance import Retention
 from core.api.home.orders import Order
@@ -89,7 +89,8 @@ async def _rotate(backend: BackendApi, environment: str, order: Order, printer: 
 
 
 async def _restore(backend: BackendApi, environment: str, order: Order, printer: Printer) -> Outcome:
-    point = RestorePoint(environment, location(order.file), order.volumes, order.passphrase.decode())
+    volume = VolumeChoice(order.volume, order.into) if order.volume else None
+    point = RestorePoint(environment, location(order.file), order.volumes, order.passphrase.decode(), volume=volume)
     return await backend.restores.restore(point, printer, order.accepted, roll_back=order.roll_back)
 
 

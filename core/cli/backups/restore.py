@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -20,12 +20,13 @@ from core.cli.backups.passphrase import passphrase_option, passphrase_source
 from core.cli.consent import accept_loss_option
 from core.cli.environments.document_files import NamedDocument, read_document_file
 from core.cli.output import say
-from core.cli.running import require_name, run, run_foreground, run_options
+from core.cli.running import print_result, require_name, run, run_foreground, run_options, stop
 from core.support.errors import Refusal
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
     from core.api.home.backups import RestorePoint
+    from core.api.home.prompts import Passphrase
     from core.api.local.files import Location
 
 
@@ -40,6 +41,10 @@ if TYPE_CHECKING:
 @click.option("-y", "--yes", is_flag=True, help="Do not ask for the name.")
 @click.option("--roll-back", is_flag=True, help="Undo an upgrade: also go back to the versions of that time.")
 @click.option("--no-volumes", is_flag=True, help="Leave the data of volumes as it is, even if FILE has some.")
+@click.option("--volume", metavar="NAME", help="Restore only this volume, and stop only its users.")
+@click.option(
+    "--to", "target", metavar="TARGET", help="Where the volume goes: ENVIRONMENT[/COMPONENT[/CLAIM]], or ./FOLDER."
+)
 @accept_loss_option
 @passphrase_option
 @run_options
@@ -50,6 +55,8 @@ def restore(
     yes: bool,
     roll_back: bool,
     no_volumes: bool,
+    volume: str | None,
+    target: str | None,
     accepted: tuple[str, ...],
     passphrase_file: Path | None,
     as_json: bool,
@@ -58,9 +65,15 @@ def restore(
 
     FILE is a backup, or a snapshot that this home has taken; server:ENVIRONMENT/NAME is one that the server has.
     Of a directory or s3://BUCKET/FOLDER, the newest backup is taken that can be restored.
+    With --volume, only that volume comes back, with its generated credentials.
     """
+    others = {"--document": document, "--roll-back": roll_back, "--no-volumes": no_volumes}
+    _check_volume_options(volume, target, others)
     named, passphrase = document and read_document_file(document), passphrase_source(passphrase_file)
-    point = run(lambda backend: backend.restores.restore_point(file, passphrase, with_volumes=not no_volumes))
+    if volume:
+        point = _volume_point(file, passphrase, volume, target or "", as_json=as_json)
+    else:
+        point = run(lambda backend: backend.restores.restore_point(file, passphrase, with_volumes=not no_volumes))
     for note in point.notes:
         say(note, err=True)
     if named:
@@ -86,6 +99,29 @@ def _onto(point: RestorePoint, document: NamedDocument) -> RestorePoint:
     for warning in run(save, local=not is_on_server(point.file)).splitlines()[1:]:
         say(warning, err=True)
     return replace(point, onto_draft=True)
+
+
+def _check_volume_options(volume: str | None, target: str | None, others: Mapping[str, object]) -> None:
+    """An empty value, as of an unset variable, must not restore everything, or into the backup's own environment."""
+    if "" in (volume, target):
+        raise click.UsageError(f"{'--volume' if volume == '' else '--to'} is empty")
+    if target and not volume:
+        raise click.UsageError("--to needs --volume")
+    if volume and (conflicting := [option for option, value in others.items() if value]):
+        raise click.UsageError(f"--volume does not go with {conflicting[0]}")
+
+
+def _volume_point(file: Location, passphrase: Passphrase, name: str, target: str, *, as_json: bool) -> RestorePoint:
+    """If the target is a folder, the volume is unpacked there, and the command ends."""
+    from core.api.home.backups import VolumeChoice, is_folder
+    from core.api.local.files import expand_path
+
+    if not is_folder(target):
+        return run(lambda backend: backend.restores.volume_point(file, passphrase, VolumeChoice(name, target)))
+    folder = expand_path(target).absolute()
+    message = run(lambda backend: backend.restores.extract_volume(file, passphrase, name, folder))
+    print_result(message, as_json=as_json, folder=str(folder))
+    stop(0)
 
 
 @click.command()

@@ -135,6 +135,7 @@ DEPLOYMENT_RULES = (
 
     # Local volumes
     Rule(P.BIND_VOLUMES, AFTER, Only(P.SSH, on.absent), "A machine that is started again may have the data."),
+    Rule(P.BIND_VOLUMES, REQUIRES, P.RECORD_SWAPPED, "Binding deletes unfinished copies, such as an unpacked volume."),
     Rule(P.LOST_VOLUMES, REQUIRES, P.BIND_VOLUMES, "A volume is lost only if no machine has its data."),
     Rule((Only(P.KUBELET, on.absent), P.DRAIN, P.UNPARK_VOLUMES), REQUIRES, P.LOST_VOLUMES,
          "A pod that starts before would get an empty directory, which then passes for its data."),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from core.environment.order import node_filters as on
 from core.environment.order import sequences
-from core.environment.order.rule import BEHIND, REQUIRES, Only, Rule
+from core.environment.order.rule import AFTER, BEHIND, REQUIRES, Only, Rule
 from core.model.phases import Extent
 from core.model.phases import Phase as P
 
@@ -51,3 +51,17 @@ UPKEEP_RULES = (
     Rule(P.SPREAD_REPLICAS, REQUIRES, P.NODE_READY, "Spreading evicts pods, which needs a sound cluster."),
 )
 """`update-system` and `reboot`."""
+
+VOLUME_RULES = (
+    Rule(P.RECORD_UNPACKED, REQUIRES, P.UNPACK_VOLUMES, "The record is the point of no return for the volume."),
+    Rule((P.SECRETS_AND_FILES, P.SWAP_VOLUMES), REQUIRES, P.RECORD_UNPACKED,
+         "The record replaces the credentials, and lets any later run finish the restore."),
+    Rule(P.SWAP_VOLUMES, REQUIRES, P.SECRETS_AND_FILES, "No container starts on the data without its credentials."),
+    Rule((P.WORKLOAD, P.CONTAINER, P.RESUME_VOLUMES), REQUIRES, (P.SECRETS_AND_FILES, P.SWAP_VOLUMES),
+         "What starts now must find the restored data and its credentials."),
+    Rule(P.RESUME_VOLUMES, AFTER, P.WORKLOAD, "Pods wait for their claim until then, and so start only once."),
+    Rule(P.RECORD_SWAPPED, REQUIRES, P.RESUME_VOLUMES, "Until the users may start, later runs must know of them."),
+    Rule((P.APPLICATION_READY, P.HOST_READY), REQUIRES, (P.WORKLOAD, P.CONTAINER, P.RECORD_SWAPPED),
+         "The users become ready once they have their volume back."),
+)
+"""The restore of one volume, and the update of the applications that share its credentials."""

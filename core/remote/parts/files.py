@@ -182,4 +182,6 @@ def _restoring(point: RestorePoint, accepted: Collection[str], roll_back: bool) 
     else:
         source = {"upload": str(point.file).removeprefix(UPLOAD_PREFIX), "passphrase": point.passphrase}
     source |= {"draft": True} if point.onto_draft else {}
+    if point.volume:
+        source |= {"volume": point.volume.name, "into": point.volume.place}
     return {**source, "volumes": point.with_volumes, "roll_back": roll_back, "accept_losses": list(accepted)}

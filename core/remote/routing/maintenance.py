@@ -16,6 +16,7 @@ from core.api.home.backups import (
     RestorePoint,
     RestoresApi,
     TransferApi,
+    VolumeChoice,
     server_refusal,
 )
 from core.api.home.orphans import Orphan, OrphansApi
@@ -106,7 +107,10 @@ class AllRestores:
         name = await asyncio.to_thread(_environment_of_snapshot, file)
         if name and await self._is_on_server(name):
             return await self._remote.sent(RestorePoint(name, file, with_volumes))
-        point = await self._local.restore_point(file, passphrase, with_volumes=with_volumes)
+        return await self._routed(await self._local.restore_point(file, passphrase, with_volumes=with_volumes))
+
+    async def _routed(self, point: RestorePoint) -> RestorePoint:
+        """The point of a file that this computer has read, which is sent if the server has its environment."""
         if not await self._is_on_server(point.environment):
             return point
         if not await asyncio.to_thread(point.file.exists):
@@ -117,8 +121,27 @@ class AllRestores:
             )
         return await self._remote.sent(point)
 
+    async def volume_point(self, file: Location, passphrase: Passphrase, volume: VolumeChoice) -> RestorePoint:
+        if str(file).startswith(SNAPSHOT_PREFIX):
+            point = await self.restore_point(file, passphrase)
+            if volume.environment not in ("", point.environment):
+                raise _stays_on_server(file)
+            return replace(point, volume=volume)
+        return await self._routed(await self._local.volume_point(file, passphrase, volume))
+
+    async def extract_volume(self, file: Location, passphrase: Passphrase, name: str, folder: Path) -> str:
+        if str(file).startswith(SNAPSHOT_PREFIX):
+            raise _stays_on_server(file)
+        return await self._local.extract_volume(file, passphrase, name, folder)
+
     async def _is_on_server(self, name: str) -> bool:
         return not await self._places.is_local(name) and name in (await self._environments.overview()).environments
+
+
+def _stays_on_server(file: Location) -> Refusal:
+    """Data that leaves its environment needs the right to export, which a restore does not check."""
+    fix = f"`gondolier backups {file} --fetch FILE` saves it here; restore the volume from that file"
+    return Refusal("the server restores a backup only into the environment that it is of", where=str(file), fix=fix)
 
 
 def _environment_of_snapshot(file: Location) -> str:

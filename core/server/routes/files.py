@@ -14,6 +14,7 @@ from starlette.background import BackgroundTask
 from core.api.home import orders
 from core.api.home.backups import LastBackup
 from core.api.home.orders import Order
+from core.api.team.errors import InvalidRequest
 from core.api.team.tasks import Message, Task
 from core.backend.runs.removal import hand_over
 from core.cluster.etcd.snapshots import cluster_of
@@ -89,6 +90,8 @@ class Restore(Acceptance):
     volumes: Boolean = True
     roll_back: Boolean = False
     draft: Boolean = Field(False, description="Restore onto the machines of the caller's draft.")
+    volume: Word = Field("", description="The only volume to restore; etcd then stays as it is.")
+    into: Word = Field("", description='Where that volume goes: "COMPONENT" or "COMPONENT/CLAIM".')
 
 
 @router.post("/uploads", status_code=201, openapi_extra={"requestBody": {"content": BINARY}})
@@ -193,7 +196,7 @@ async def list_snapshots(request: Member) -> list[str]:
 @router.post("/environments/{environment}/restore/consequences")
 async def describe_restore(request: Member, restore: Restore) -> list[str]:
     """What a restore would do, in sentences."""
-    order = await _restoring(request, restore)
+    order = _with_volume(request, restore, await _restoring(request, restore))
     backend = request.service.backend(request.caller.name, order)
     point = await restore_point(request.service, backend, request.name, order, restore.passphrase)
     return await backend.restores.describe_restore(point, restore.accept_losses, roll_back=restore.roll_back)
@@ -202,7 +205,7 @@ async def describe_restore(request: Member, restore: Restore) -> list[str]:
 @router.post("/environments/{environment}/restore", status_code=202)
 async def restore_environment(request: Member, queue: Queue, restore: Restore) -> Task:
     """Queue a restore; unless the environment is protected, this accepts what that loses."""
-    order = restore.applied_to(await _restoring(request, restore))
+    order = restore.applied_to(_with_volume(request, restore, await _restoring(request, restore)))
     return await queue.submit(request, replace(order, passphrase=sealed(request, restore.passphrase)))
 
 
@@ -232,6 +235,14 @@ async def _restoring_from(request: EnvironmentRequest, restore: Restore) -> Orde
     order = Order(orders.RESTORE, file=file, volumes=restore.volumes, roll_back=restore.roll_back)
     require_permission(request.caller, request.name, order)
     return order
+
+
+def _with_volume(request: EnvironmentRequest, restore: Restore, order: Order) -> Order:
+    if not (restore.volume or restore.into):
+        return order
+    if not restore.volume or not order.volumes or order.roll_back or order.document is not None:
+        raise InvalidRequest("`into` needs `volume`, which goes with no other option of a restore")
+    return replace(order, volume=restore.volume, into=f"{request.name}/{restore.into}".rstrip("/"))
 
 
 def _uploaded(request: NamedRequest, upload: str) -> str:

@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 
 from core.api.home import orders
-from core.api.home.backups import RestorePoint
+from core.api.home.backups import RestorePoint, VolumeChoice
 from core.api.home.foreground import Outcome
 from core.api.home.maintenance import Destination, Retention
 from core.api.home.orders import Order
@@ -205,6 +205,9 @@ async def restore_point(
     if order.file.startswith(stored_backups.PREFIX):
         record, name = backend.records.record(environment), order.file.removeprefix(stored_backups.PREFIX)
         file, passphrase = await service.call(stored_backups.readable_backup, service, record, name)
+    if order.volume:
+        choice = VolumeChoice(order.volume, order.into)
+        return await backend.restores.volume_point(file, known_passphrase(passphrase), choice)
     point = await backend.restores.restore_point(file, known_passphrase(passphrase), with_volumes=order.volumes)
     if point.environment != environment:
         raise Refusal(f"the file is of environment {point.environment}", where=environment)

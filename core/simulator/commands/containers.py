@@ -38,7 +38,7 @@ async def ctr(call: Call) -> int:
 
 @command("crictl")
 async def crictl(call: Call) -> int:
-    """Lists and stops the containers of the machine's kubelet."""
+    """Lists, inspects and stops the containers of the machine's kubelet."""
     settings = yaml.safe_load(call.machine.files.text("/etc/crictl.yaml")) or {}
     if problem := runtime_problem(call.machine, settings.get("runtime-endpoint", CONTAINERD)):
         call.err(f"FATA[0000] validate service connection: {problem}\n")
@@ -58,6 +58,10 @@ async def crictl(call: Call) -> int:
         ]
         call.out(json.dumps({"containers": entries}, indent=2) + "\n")
         return 0
+    for container in runtime.containers() if runtime else ():
+        if words == ("inspect", container.id):
+            call.out(json.dumps({"status": {"mounts": [{"hostPath": path} for path in container.mounts]}}) + "\n")
+            return 0
     if words[:1] == ("stop",):
         for name in _ids(words[1:]):
             if runtime is None or not runtime.stop(name):

@@ -13,6 +13,8 @@ class Container:
 
     id: str
     labels: Mapping[str, str]
+    mounts: Sequence[str] = ()
+    """The directories of the node that it mounts."""
 
 
 class Runtime(Protocol):

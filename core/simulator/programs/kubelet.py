@@ -62,7 +62,8 @@ class KubeletProgram(Component):
         faults = NodeFaults(
             self._crash, self._slowness, self._not_ready_reason, lambda: self.api.etcd_cluster() is etcd_cluster
         )
-        self._kubelet = Kubelet(fleet, self._facts(), faults, context.log, context.machine.files)
+        ended = former.kubelet.ended if isinstance(former := context.machine.runtime, _Runtime) else set()
+        self._kubelet = Kubelet(fleet, self._facts(), faults, context.log, context.machine.files, ended)
         await self._kubelet.start()
         context.machine.runtime = _Runtime(self._kubelet)
         if not self._listening:
@@ -166,13 +167,13 @@ class _Runtime:
     """The kubelet's containers for crictl; implements `Runtime`."""
 
     def __init__(self, kubelet: Kubelet) -> None:
-        self._kubelet = kubelet
+        self.kubelet = kubelet
 
     def containers(self) -> Sequence[Container]:
-        return [Container(container.id, _labels(container)) for container in self._kubelet.containers()]
+        return [Container(each.id, _labels(each), self.kubelet.mounted_by(each)) for each in self.kubelet.containers()]
 
     def stop(self, identity: str) -> bool:
-        return self._kubelet.restart_container(identity)
+        return self.kubelet.restart_container(identity)
 
 
 def _labels(container: RunningContainer) -> dict[str, str]:

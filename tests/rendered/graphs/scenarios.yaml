@@ -4,12 +4,12 @@
 #   before      the components that are deployed; without them, it is the first deployment
 #   components  those of the document that is run; by default the same
 #   provider    nspawn (the default), inventory, openstack or kubeconfig
-#   run         deploy (the default), replace-node, restore, rotate, destroy or update-system; on the `target`
+#   run         deploy (the default), replace-node, restore, restore-volume, rotate, destroy or update-system; on the `target`
 #   silent      machines that do not answer; `gone` are those that the provider no longer has
 #   etcd_down   machines whose member of etcd is not healthy; `learners` are those whose member has no vote
 #   unjoined    machines that a killed run has left before they became members and nodes
 #   stored      values of each cluster in the home
-#   volumes     the volumes in the backup that is restored
+#   volumes     the volumes in the backup that is restored; in a deployment, those that a restore has unpacked
 #   bundle      whether programs and images come from a bundle
 #   backups     whether the machines write scheduled backups
 #
@@ -87,6 +87,20 @@ restore-with-volumes:
     - {kind: claim, component: alpha, name: default/data, machine: kube-2}
     - {kind: claim, component: alpha, name: default/logs, machine: kube-3}
     - {kind: volume, component: box, name: data, machine: box}
+
+restore-one-volume:
+  about: A claim is restored alone, and the password of its pod changes. Then a Docker volume is, in the same way.
+  before: [*four, *db, *box]
+  run: restore-volume
+  volumes:
+    - {kind: claim, component: alpha, name: default/data, machine: kube-2}
+    - {kind: volume, component: box, name: data, machine: box}
+
+after-one-volume:
+  about: A deployment finishes the interrupted restore of a claim.
+  before: [*one]
+  provider: inventory
+  volumes: [{kind: claim, component: alpha, name: default/data, machine: kube-1}]
 
 custom-network:
   about: A cluster whose pod network is a manifest and a chart gets a second worker.

@@ -23,7 +23,9 @@ import kubernetes_asyncio  # noqa: F401
 import core.cluster.plan.cluster_steps
 import core.engine.run
 import core.environment.runs
+from core.api.home.backups import VolumeChoice
 from core.api.home.printer import Printer
+from core.api.home.prompts import known_passphrase
 from core.backend import Backend
 from core.engine.journal import Journal
 from core.engine.step import Change, Graph, Report, Step
@@ -34,6 +36,8 @@ from core.store.store import Store
 from tests.simulator.crash.points import Point, Where
 
 TURNS = "turns.json"
+BACKUP, PASSPHRASE = "volumes.backup", "open sesame"
+"""The file in the home from which the action "--volume NAME [TARGET]" restores."""
 
 
 class Watch:
@@ -133,6 +137,8 @@ async def _run(home: Path, environment: str, action: str) -> bool:
             return (await backend.foreground.deploy(environment, silent)).good
         if action == "restore":
             return await _restore(backend, environment, silent)
+        if action.startswith("--volume "):
+            return await _restore_volume(backend, VolumeChoice(*action.split()[1:]), silent)
         machine, _, name = action.rpartition("/")
         place = f"alpha/{machine}" if machine else "alpha"
         return (await backend.foreground.act(environment, place, name, silent)).good
@@ -144,6 +150,11 @@ async def _restore(backend: Backend, environment: str, printer: Printer) -> bool
         taken = await take_snapshots(context, "", lambda text, level="info": None)
     source = RestoreSource(environment, [path.name for path in taken])
     return (await backend.restores.restore_from(source, printer)).good
+
+
+async def _restore_volume(backend: Backend, choice: VolumeChoice, printer: Printer) -> bool:
+    point = await backend.restores.volume_point(backend.store.home / BACKUP, known_passphrase(PASSPHRASE), choice)
+    return (await backend.restores.restore(point, printer)).good
 
 
 def _point(step: str, where: str, turn: str = "0") -> Point:

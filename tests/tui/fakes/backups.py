@@ -15,6 +15,7 @@ from core.api.home.backups import (
     RehearsedBackup,
     RestorePoint,
     Snapshot,
+    VolumeChoice,
     WrittenBackup,
 )
 from core.api.home.foreground import Outcome
@@ -110,9 +111,21 @@ class FakeFiles:
             raise Refusal(problem)
         return RestorePoint("lab", file, with_volumes, PASSPHRASE)
 
+    async def volume_point(self, file: Location, passphrase: Passphrase, volume: VolumeChoice) -> RestorePoint:
+        point = await self.restore_point(file, passphrase)
+        if not "alpha/default/ledger".endswith(volume.name):
+            raise NotFound(f"the backup has no volume {volume.name}", fix="its volumes: alpha/default/ledger")
+        return replace(point, environment=volume.environment or "lab", volume=volume)
+
+    async def extract_volume(self, file: Location, passphrase: Passphrase, name: str, folder: Path) -> str:
+        await self.volume_point(file, passphrase, VolumeChoice(name))
+        return f"claim alpha/default/ledger is in {folder.name}"
+
     async def describe_restore(
         self, point: RestorePoint, accepted: Collection[str] = (), *, roll_back: bool = False
     ) -> Sequence[str]:
+        if point.volume:
+            return [*self._accepted(accepted), "stopped while the data is exchanged: pod default/db"]
         return [*self._accepted(accepted), "12 objects of alpha are newer than the snapshot"]
 
     async def restore(

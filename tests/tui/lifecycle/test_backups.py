@@ -143,6 +143,28 @@ async def test_a_file_without_volumes_offers_none_and_names_what_it_lacks(
         assert "With the data of volumes" not in await see(driven, "The file has no data of volumes")
 
 
+async def test_one_volume_is_restored_or_unpacked(console: Open, fake: FakeBackend, home: Path) -> None:
+    volume = (*PASSPHRASE, "down", "down", "down")
+    async with console(SMALL, first=LAB) as driven:
+        await run_command(driven, "backups")
+        await see(driven, "48.0 MB")
+        await driven.press("R")
+        await answer(driven, "That volume goes to", *volume, *"x")
+        await see(driven, "its volumes: alpha/default/ledger")
+        await driven.press("R")
+        await answer(driven, "Only this volume", *volume, *"ledger", "down", *"./out")
+        await see(driven, "ledger is in out")
+        await run_command(driven, "backups")
+        await see(driven, "48.0 MB")
+        await driven.press("R")
+        await answer(driven, "Only this volume", *volume, *"ledger", "down", *"lab/db")
+        await answer(driven, "pod default/db", *"lab")
+        await wait_for_main_screen(driven)
+    file, secret = str(home / "lab.backup"), PASSPHRASE.encode()
+    order = Order("restore", file=file, passphrase=secret, volumes=True, volume="ledger", into="lab/db")
+    assert fake.orders.started == [("lab", order)]
+
+
 async def test_a_restore_that_cannot_begin_says_why_in_the_table(console: Open, fake: FakeBackend) -> None:
     fake.failures["order"] = Refusal("kube-1 does not answer")
     async with console(SMALL, first=LAB) as driven:

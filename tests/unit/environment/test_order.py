@@ -14,7 +14,7 @@ from core.cluster.daemons.addons import ADDONS
 from core.engine.step import Graph, Step
 from core.environment.context import EnvironmentContext
 from core.environment.order.deployment import DEPLOYMENT_RULES
-from core.environment.order.other_runs import DESTRUCTION_RULES, REPLACEMENT_RULES, UPKEEP_RULES
+from core.environment.order.other_runs import DESTRUCTION_RULES, REPLACEMENT_RULES, UPKEEP_RULES, VOLUME_RULES
 from core.environment.order.rule import AFTER, BEHIND, REQUIRES, Only, Rule, ordered
 from core.environment.runs import LIVE
 from core.model.phases import Extent, Phase
@@ -25,7 +25,7 @@ from tests.rendered.graphs.world import opened, read_scenarios
 from tests.unit.source_files import ROOT, sources
 
 SCENARIOS = read_scenarios()
-RULES = (*DEPLOYMENT_RULES, *REPLACEMENT_RULES, *DESTRUCTION_RULES, *UPKEEP_RULES)
+RULES = (*DEPLOYMENT_RULES, *REPLACEMENT_RULES, *DESTRUCTION_RULES, *UPKEEP_RULES, *VOLUME_RULES)
 
 RELEASED = """
     access acme acme-agent addresses api apply balancer calico calico-settings cinder claims clear cleared cloud
@@ -136,7 +136,7 @@ def noting_shown(unshown: list[Rule]) -> Iterator[None]:
         return graph
 
     with ExitStack() as patches:
-        for module in ("plan.graph", "plan.removal", "plan.replacements", "upkeep"):
+        for module in ("plan.graph", "plan.removal", "plan.replacements", "restore.one_volume", "upkeep"):
             patches.enter_context(patch(f"core.environment.{module}.ordered", note))
         yield
 

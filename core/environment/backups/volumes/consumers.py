@@ -5,21 +5,24 @@ from __future__ import annotations
 import json
 import posixpath
 import shlex
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator, Collection, Sequence
 from contextlib import asynccontextmanager
 
 from core.engine.step import Report
 from core.environment.backups.volume_index import Volume
 from core.environment.context import EnvironmentContext
+from core.environment.host_context import HostContext
 from core.kube.client import paths
 from core.kube.client.api import Object
 from core.machines.host_paths import shows_part_of
 from core.machines.ssh.connection import Connection
 from core.model.host_data import is_system_path, is_within, overlaps, writable_host_paths
-from core.workloads.docker.engine import Container, open_engine
+from core.workloads.docker.engine import Container, Engine, open_engine
 
 KUBELET = "kubelet.service"
 _STOP_SECONDS = 30
+_STOPPED = "stopped-for-restore"
+"""Key in the store: the names of a Docker host's containers that a restore has to start again."""
 
 
 async def consumers_of(context: EnvironmentContext, volumes: Sequence[Volume]) -> dict[Volume, frozenset[str]]:
@@ -64,21 +67,32 @@ def _writes_to(pod: Object, volume: Volume) -> bool:
     return not ended and (is_claimed or any(_reaches(path, volume) for path in writable_host_paths(pod["spec"])))
 
 
+async def running_containers(engine: Engine, volumes: Sequence[Volume]) -> dict[str, str]:
+    """The names of the running containers that mount one of the volumes, by id."""
+    running = await engine.all_running()
+    return {each.id: each.name for each in running if any(_uses(each, volume, writing=False) for volume in volumes)}
+
+
 @asynccontextmanager
-async def stopped_containers(connection: Connection, volumes: Sequence[Volume], report: Report) -> AsyncIterator[None]:
-    """Stop the Docker containers that use the volumes, and start them again if the block succeeds."""
-    async with open_engine(connection) as engine:
-        running = {
-            container.id: container.name
-            for container in await engine.all_running()
-            if any(_uses(container, volume, writing=False) for volume in volumes)
-        }
+async def stopped_containers(
+    host: HostContext, volumes: Sequence[Volume], report: Report, *, replaced: Collection[str] = ()
+) -> AsyncIterator[None]:
+    """Stop the Docker containers that use the volumes, and start them again if the block succeeds.
+
+    So are those that an interrupted run has stopped, but not the `replaced` ones, which other steps create again.
+    """
+    values, key = host.store.values, (host.environment, host.component, _STOPPED)
+    async with open_engine(await host.connections.get(host.node.name)) as engine:
+        running = await running_containers(engine, volumes)
+        values.set(*key, stopped := sorted({*values.get(*key, ()), *running.values()}))
         for container, name in running.items():
             report(f"stopping container {name} while its volume is replaced")
             await engine.stop(container, name)
         yield
-        for container, name in running.items():
-            await engine.start(container, name)
+        for name in stopped:
+            if name not in replaced and (details := await engine.find_container(name)):
+                await engine.start(details["Id"], name)
+        values.delete(*key)
 
 
 async def stop_pods(connection: Connection, volumes: Sequence[Volume], report: Report) -> bool:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import asdict, dataclass, replace
 
 from core.cluster.etcd.restore_request import pending_restore
@@ -14,6 +14,7 @@ from core.environment.backups.volume_index import Volume
 from core.environment.context import EnvironmentContext
 from core.environment.restricted_deployment import is_usable
 from core.machines.directory_trees import Tree, find_trees
+from core.model.ports.connections import Unit
 from core.store.store import Store
 from core.support.errors import Refusal
 
@@ -21,14 +22,20 @@ _UNPACKED, _AWAITED = "volumes-unpacked", "volumes-awaited"
 """Keys in the store: the volumes that are unpacked on their machines, which any later run swaps in; and the backup
 whose volumes new machines must get before anything starts on them.
 """
+_OUTDATED = "credentials-outdated"
+"""Key in the store: the pods and containers that may still run without the credentials of a restored volume."""
 
 
 @dataclass(frozen=True, slots=True)
 class VolumeRestore:
-    """`members` maps each volume, on the machine that gets it, to its archive in the backup."""
+    """`members` maps each volume, on the machine that gets it, to its archive in the backup.
+
+    A restore without etcd names the pods and containers that become `outdated`, because their credentials change.
+    """
 
     backup: UnlockedExport
     members: Mapping[Volume, str]
+    outdated: Collection[Unit] = ()
 
 
 async def plan_volume_restore(context: EnvironmentContext, source: RestoreSource) -> VolumeRestore | None:
@@ -143,6 +150,21 @@ def record_unpacked(store: Store, environment: str, volumes: Sequence[Volume]) -
 def unpacked_volumes(store: Store, environment: str) -> list[Volume]:
     """The volumes of a restore that is to be finished."""
     return [Volume(**fields) for fields in store.values.get(environment, "", _UNPACKED, [])]
+
+
+def outdated_units(store: Store, environment: str) -> set[Unit]:
+    """The pods and containers that are yet to get the credentials of a restored volume."""
+    return {(component, name) for component, name in store.values.get(environment, "", _OUTDATED, [])}
+
+
+def record_outdated(store: Store, environment: str, units: Collection[Unit]) -> None:
+    if units:
+        store.values.set(environment, "", _OUTDATED, sorted({*outdated_units(store, environment), *units}))
+
+
+def forget_outdated(store: Store, environment: str) -> None:
+    """For a run that has updated them, and for a deployment, which updates every application."""
+    store.values.delete(environment, "", _OUTDATED)
 
 
 def awaits_backup(store: Store, environment: str) -> bool:

@@ -24,7 +24,7 @@ from core.simulator.kubernetes.kubelet.pace import Pace
 from core.simulator.kubernetes.kubelet.resume import resume
 from core.simulator.kubernetes.kubelet.runs import NEVER, ContainerRun, PodRun, container_id
 from core.simulator.kubernetes.kubelet.status import pod_status
-from core.simulator.kubernetes.kubelet.volumes import set_up_volumes
+from core.simulator.kubernetes.kubelet.volumes import mounts_of, set_up_volumes
 from core.simulator.kubernetes.objects import ApiError
 from core.simulator.kubernetes.pods import FINISHED
 from core.simulator.kubernetes.recorder import Recorder
@@ -59,13 +59,18 @@ class RunningContainer:
 
 @dataclass(slots=True, eq=False)
 class Kubelet:
-    """Belongs to its cluster's fleet between `start` and `stop`; when restarted, it resumes its pods."""
+    """Belongs to its cluster's fleet between `start` and `stop`; when restarted, it resumes its pods.
+
+    `ended` are the ids of containers that were stopped while no kubelet ran.
+    """
 
     fleet: Fleet
     facts: NodeFacts
     faults: NodeFaults = NodeFaults()
     log: Callable[[str], None] = lambda text: None
     disk: Files | None = None
+    ended: set[str] = field(default_factory=set)
+    _unattended: list[RunningContainer] = field(default_factory=list)
     _runs: dict[Key, PodRun] = field(default_factory=dict)
     _images: set[str] = field(default_factory=set)
     _recorder: Recorder = field(init=False)
@@ -85,7 +90,7 @@ class Kubelet:
     async def stop(self) -> None:
         """Stop the heartbeat; pods keep running."""
         self._generation += 1
-        self._running = False
+        self._unattended, self._running = self.containers(), False
         await self.fleet.leave(self)
         for run in self._runs.values():
             self.fleet.notify(run)
@@ -99,6 +104,9 @@ class Kubelet:
         # Pods that have an address come first, so that no new pod gets the same one.
         for key in sorted(self.fleet.bound_pods(self.facts.name), key=self._lacks_address):
             self.run_pod(key, rebooted=rebooted)
+        self._unattended = []
+        while self.ended:
+            self.restart_container(self.ended.pop())
         self._send_heartbeat(generation)
 
     def _lacks_address(self, key: Key) -> bool:
@@ -195,13 +203,21 @@ class Kubelet:
         self.fleet.remove_run(run)
 
     def containers(self) -> list[RunningContainer]:
-        """The running containers of the node."""
+        """The running containers of the node, which outlive their kubelet."""
+        if not self._running:
+            return [container for container in self._unattended if container.id not in self.ended]
         return [
             self._describe_container(run, container)
             for run in self._runs.values()
             for container in run.containers
             if container.state == "running"
         ]
+
+    def mounted_by(self, container: RunningContainer) -> list[str]:
+        """The directories of the node that a container mounts."""
+        pod = self.fleet.objects.get("pods", *container.pod)
+        mounts = mounts_of(pod, spec_of(pod, container.name), self.fleet.objects) if pod else ()
+        return [mount.directory.rstrip("/") for mount in mounts]
 
     def end_container(self, run: PodRun, container: ContainerRun, exit_code: int) -> None:
         """End a container whose main process was ended from inside."""
@@ -213,6 +229,9 @@ class Kubelet:
 
         The kubelet starts it again if its pod's restart policy requires it.
         """
+        if not self._running and any(container.id == id for container in self.containers()):
+            self.ended.add(id)
+            return True
         for run in self._runs.values():
             for container in run.containers:
                 if container.state == "running" and container_id(run.uid, container.name, container.attempt).startswith(
