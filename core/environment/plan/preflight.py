@@ -15,6 +15,7 @@ from core.cluster.updates.installed_versions import (
 )
 from core.environment.access.logins import refuse_unusable_keys
 from core.environment.applications.charts import require_charts
+from core.environment.backups.scheduled.bucket_checks import refuse_unusable_bucket
 from core.environment.backups.volumes.restore_request import refuse_unfinished_volumes
 from core.environment.bundles.downloads import adopt_bundled_busybox, refuse_unfit_bundle
 from core.environment.checks.document import refuse_host_paths
@@ -53,6 +54,7 @@ async def refuse_early(context: EnvironmentContext) -> None:
             machine that is to be removed.
     """
     await _check_document(context)
+    await refuse_unusable_bucket(context, may_write=True)
     await context.find_machines()
     declared = {name for names in declared_machines(context.environment).values() for name in names}
     differs = declared ^ context.machines.keys() or has_replacement_request(context)
@@ -127,6 +129,7 @@ def _gets_first_workers(cluster: ClusterContext) -> bool:
 async def preflight(context: EnvironmentContext) -> None:
     """Raises `Refusal` with all obstacles, before anything is created."""
     await _check_document(context)
+    await refuse_unusable_bucket(context, may_write=False)
     adopt_bundled_busybox(context)
     await refuse_unfit_bundle(context)
     for cluster in context.clusters.values():

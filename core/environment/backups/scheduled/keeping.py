@@ -102,17 +102,20 @@ def provide_passwords(store: Store, declared: Environment) -> None:
     components = [component.name for component in (*declared.clusters(), *declared.hosts())]
     if all(password_file(keys, component).exists() for component in components):
         return
-    backups = backups_of(declared)
-    for series in series_of(bucket_of(backups), declared.name):
-        # With another passphrase, an earlier environment's repository stays closed, which the machines report.
-        with suppress(Refusal):
-            for component, password in passwords_in(
-                newest_small_part(series, read_secret(backups.passphrase)).keys
-            ).items():
-                if not password_file(keys, component).exists():
-                    write_private(password_file(keys, component), password.encode())
+    for component, password in passwords_in_bucket(declared).items():
+        if not password_file(keys, component).exists():
+            write_private(password_file(keys, component), password.encode())
     for component in components:
         generate_password(keys, component)
+
+
+def passwords_in_bucket(declared: Environment) -> dict[str, str]:
+    """The passwords of the environments that have had this name and this passphrase, by component."""
+    backups, passwords = backups_of(declared), dict[str, str]()
+    for series in series_of(bucket_of(backups), declared.name):
+        with suppress(Refusal):
+            passwords = {**passwords_in(newest_small_part(series, read_secret(backups.passphrase)).keys), **passwords}
+    return passwords
 
 
 def _prune(store: Store, declared: Environment) -> None:

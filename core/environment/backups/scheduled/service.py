@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 from collections.abc import Sequence
 from dataclasses import asdict, replace
@@ -14,13 +15,14 @@ from core.cluster.volumes.host_paths import host_data_paths
 from core.engine.step import Change, Report, Step
 from core.environment.access.cleanup import remove_backup_service
 from core.environment.backups.rehearsals.declared import declared_applications
-from core.environment.backups.scheduled.repositories import backups_of, generate_password, password_file, repository_of
+from core.environment.backups.scheduled.keeping import provide_passwords
+from core.environment.backups.scheduled.repositories import backups_of, password_file, repository_of
 from core.environment.backups.scheduled.savers import Site, nodes_with_data, savers, sites_of
 from core.environment.backups.volume_index import host_path_volume
 from core.environment.context import EnvironmentContext, MachineOwner
+from core.environment.docker_hosts.host_paths import data_paths_of
 from core.environment.host_context import HostContext
 from core.machines.state import Binary, DesiredState, Directory, Unit, combine, stopped_units
-from core.model.host_data import data_paths, declared_host_paths
 from core.model.phases import Phase
 from core.model.schema.duties import Backups
 from core.providers.http_proxy import proxy_settings
@@ -97,9 +99,7 @@ def _docker_volumes(site: Site) -> tuple[str, ...]:
 
 
 async def _host_paths(context: EnvironmentContext, site: Site) -> list[str]:
-    if isinstance(site, HostContext):
-        return data_paths(declared_host_paths(context.environment, site.component))
-    return await host_data_paths(site)
+    return data_paths_of(context, site) if isinstance(site, HostContext) else await host_data_paths(site)
 
 
 def _installation(context: EnvironmentContext, site: Site, node: Node) -> Step:
@@ -110,7 +110,7 @@ def _installation(context: EnvironmentContext, site: Site, node: Node) -> Step:
         return await step.probe()
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
-        generate_password(context.keys, site.component)
+        await asyncio.to_thread(provide_passwords, context.store, context.declared)
         await step.apply(changes, report)
 
     title = f"backups from {node.name} {_describe(backups_of(context.declared))}"
