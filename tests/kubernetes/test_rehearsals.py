@@ -18,6 +18,7 @@ from tests.kubernetes.inventory_machines import cut_power
 from tests.kubernetes.lab import Lab, Wire, registry_running
 from tests.kubernetes.probes import eventually
 from tests.mirror import store
+from tests.object_store import BUCKET, backups_field, store_running
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(900)]
 
@@ -36,6 +37,38 @@ REMAINS = (
     "systemctl list-units --all --plain --no-legend '*rehearsal*'; "
     f"grep -ls rehearsal /proc/[0-9]*/mountinfo; pgrep -f '{WAITING}'; true"
 )
+
+
+CHART = """\
+{apiVersion: v1, kind: Secret, metadata: {name: chart}, stringData: {key: a-canary-in-a-file}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: chart}
+spec:
+  securityContext: {runAsUser: 1000}
+  terminationGracePeriodSeconds: 0
+  volumes:
+  - {name: data, persistentVolumeClaim: {claimName: blog}}
+  - {name: made, emptyDir: {}}
+  - {name: key, secret: {secretName: chart}}
+  initContainers:
+  - {name: maker, image: "busybox:1.36", command: [touch, /made/config], volumeMounts: [{name: made, mountPath: /made}]}
+  containers:
+  - name: chart
+    image: busybox:1.36
+    command: [sh, -ec]
+    args: ["cat /key/key; ls /made/config; date >>/made/starts; date >>/part/starts; exec httpd -f -p $(IP):80"]
+    env: [{name: IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}]
+    securityContext: {readOnlyRootFilesystem: true}
+    ports: [{name: web, containerPort: 80}]
+    readinessProbe: {tcpSocket: {port: web}, periodSeconds: 1}
+    volumeMounts:
+    - {name: data, mountPath: /part, subPath: part}
+    - {name: made, mountPath: /made}
+    - {name: key, mountPath: /key}
+"""
+"""A pod with what charts use, and documents cannot declare."""
 
 
 def busybox(name: str, script: str, **fields: Any) -> dict[str, Any]:
@@ -176,6 +209,18 @@ def test_applications_start_from_a_sound_backup(site: Site) -> None:
     assert site.lab.plan(NAME) == []
 
 
+@pytest.mark.parametrize("site", ["cluster"], indirect=True)
+def test_a_pod_of_a_chart_gets_its_part_of_the_copy(site: Site) -> None:
+    part, traces = f"{site.directory('blog')}/part", "kubectl exec chart -c chart -- cat /made/starts /part/starts"
+    site.shell(f"kubectl apply -f - <<'END'\n{CHART}END\nkubectl wait --for=condition=Ready --timeout=2m pod/chart")
+    before = site.shell(traces)
+    assert site.rehearse(site.backup("chart"), code=0)["chart"]["result"] == "started"
+    failed = site.rehearse(site.backup("locked", f"chmod 0 {part}", f"chmod 777 {part}"), code=1)["chart"]
+    assert failed["log"].startswith("***/made/config") and "Permission denied" in failed["log"]
+    assert site.shell(traces) == before
+    site.shell("kubectl delete pod chart")
+
+
 def test_a_copy_is_cut_off_and_ends_with_the_command(site: Site, held: Path) -> None:
     knock = f"nc -w 2 {MACHINE} 22 </dev/null && echo reached; find /var/run/secrets -name token -follow; true"
     enter = f"nsenter -a -t $(pgrep -f '{{}}') /bin/sh -c '{knock}'"
@@ -214,6 +259,25 @@ def test_no_copy_is_made_without_room(site: Site) -> None:
     finally:
         site.shell(f"umount --recursive {parent} /mnt/live")
     assert "has no room for a copy" in results["postgresql"]["message"]
+
+
+def test_the_machine_rehearses_on_its_schedule(site: Site, tmp_path: Path) -> None:
+    """The rehearsal before has failed."""
+
+    def deploy(**fields: object) -> None:
+        (tmp_path / "encore.yaml").write_text(json.dumps(declared | fields))
+        site.lab.run("up", str(tmp_path / "encore.yaml"), "--yes")
+
+    declared = json.loads((site.lab.home / "encore.yaml").read_text())
+    with store_running(tmp_path / "store", WIRE.registry_address, WIRE.namespace) as bucket:
+        deploy(backups=(backups := backups_field(bucket, f"s3://{BUCKET}/encore", tmp_path / "secrets", PASSWORD)))
+        site.lab.run("backup", NAME)
+        assert site.condition()["status"] == "False"
+        deploy(backups=backups | {"rehearse": "* * * * *"})
+        eventually(lambda: site.condition()["status"] == "True", "the machine has rehearsed", 400)
+        assert "PostgreSQL started from the backup of " in site.condition()["message"]
+        deploy()
+    site.is_cleaned_up()
 
 
 def test_a_power_failure_leaves_nothing_after_the_boot(site: Site, held: Path) -> None:
