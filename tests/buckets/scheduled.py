@@ -12,7 +12,7 @@ import pytest
 import yaml
 
 from tests.object_store import BUCKET, ObjectStore, backups_field
-from tests.simulator.histories.canaries import FILES, LEDGER, Canary, exchange
+from tests.simulator.histories.canaries import FILES, LEDGER, UPLOADS, Canary, exchange
 from tests.simulator.histories.documents import RELEASE, Object, first_document
 from tests.simulator.histories.sandbox import Sandbox
 from tests.simulator.home import Home, home_at
@@ -47,7 +47,7 @@ class Computer:
     def write(self, value: str, *canaries: Canary) -> set[str]:
         """Write to volumes or the Secret, and return what they had."""
         sandbox = Sandbox(self.directory)
-        values = dict.fromkeys(canaries or (LEDGER, FILES), value)
+        values = dict.fromkeys(canaries or (LEDGER, FILES, UPLOADS), value)
         return set(exchange(sandbox, sandbox.document(draft=False) or {}, values).values())
 
     def conditions(self) -> dict[str, str]:
@@ -61,7 +61,7 @@ def computer_at(directory: Path) -> Iterator[Computer]:
 
 
 def scheduled_document(store: ObjectStore, folder: str, secrets: Path) -> Object:
-    """A cluster with two claims and a Docker host with a volume; the files that it names are put into `secrets`."""
+    """A cluster with two claims and a Docker host with a volume and a host path; its files are put into `secrets`."""
     document = first_document()
     document["components"] = [part for part in document["components"] if part["kind"] != RELEASE]
     del document["components"][0]["pools"]

@@ -14,11 +14,13 @@ from tests.buckets.scheduled import PASSPHRASE, Computer, computer_at, needs_res
 from tests.kubernetes.probes import eventually
 from tests.object_store import BUCKET, SECRET, ObjectStore, needs_store
 from tests.server import commands
+from tests.server.serving import until
 from tests.simulator.histories import canaries
 
 pytestmark = [needs_store, needs_restic, pytest.mark.timeout(600)]
 
 FOLDER = f"s3://{BUCKET}/site"
+DATA = (canaries.SECRET, canaries.LEDGER, canaries.STOCK, canaries.FILES, canaries.UPLOADS)
 
 
 @pytest.fixture(scope="module")
@@ -74,7 +76,7 @@ def test_one_list_has_files_and_scheduled_backups(site: Computer, elsewhere: Com
     site.run(f"backup lab {file} --passphrase-file {site.directory / 'secrets/passphrase'}")
     listed = site.home.json("backups", FOLDER)
     assert [(each["file"], each["scheduled"]) for each in listed[:2]] == [(file, False), (name, True)]
-    assert (listed[1]["clusters"], listed[1]["volumes"]) == (["alpha"], 3)
+    assert (listed[1]["clusters"], listed[1]["volumes"]) == (["alpha"], 4)
     assert site.home.json("backups", name, "--verify")[0]["verified"]
     elsewhere.give(store, passphrase="")
     shown = elsewhere.run(f"backups {FOLDER}")
@@ -90,11 +92,11 @@ def test_one_list_has_files_and_scheduled_backups(site: Computer, elsewhere: Com
 
 
 def test_the_home_restores_with_what_its_document_names(site: Computer) -> None:
-    site.write("saved", *canaries.CANARIES[:3], canaries.FILES)
+    site.write("saved", *DATA)
     name = site.back_up()
-    site.write("later", *canaries.CANARIES[:3], canaries.FILES)
+    site.write("later", *DATA)
     site.run(f"restore {name} --yes")
-    assert site.write("after", *canaries.CANARIES[:3], canaries.FILES) == {"saved"}
+    assert site.write("after", *DATA) == {"saved"}
 
 
 def test_status_has_the_age_of_each_volume_or_says_that_its_machine_is_silent(site: Computer) -> None:
@@ -177,17 +179,17 @@ def test_small_parts_go_when_no_backup_needs_them(
 
 def test_the_bucket_and_the_passphrase_bring_everything_back(tmp_path: Path, store: ObjectStore) -> None:
     """The backup is from the middle of a rotation that was killed, and the home is gone with the document's files."""
-    folder, data = f"s3://{BUCKET}/lost", (*canaries.CANARIES[:3], canaries.FILES)
+    folder = f"s3://{BUCKET}/lost"
     with computer_at(tmp_path / "old") as old:
         old.deploy(scheduled_document(store, "lost", old.directory / "secrets"))
-        old.write("saved", *data)
+        old.write("saved", *DATA)
         kill_rotation_after_its_new_key_is_used(old)
         name = old.back_up()
     shutil.rmtree(tmp_path / "old")
     with computer_at(tmp_path / "new") as new:
         new.give(store)
         assert f"the newest backup that can be restored is {name}" in new.run(f"restore {folder} --yes")
-        assert new.write("again", *data) == {"saved"}
+        assert new.write("again", *DATA) == {"saved"}
         new.home.environ = Computer(new.directory, new.home).home.environ
         later = new.back_up()
         assert {name, later} <= {backup["file"] for backup in new.home.json("backups", folder, "--verify")}
@@ -233,3 +235,27 @@ def test_scheduled_backups_are_rehearsed_on_request_and_on_schedule(tmp_path: Pa
         assert condition() == "False"
         computer.deploy(document | {"backups": document["backups"] | {"rehearse": "* * * * *"}})
         eventually(lambda: condition() == "True", "the machines have rehearsed the newest backup", 180)
+
+
+def test_an_import_writes_what_has_changed(elsewhere: Computer, store: ObjectStore) -> None:
+    document = scheduled_document(store, "imported", secrets := elsewhere.directory / "secrets")
+    elsewhere.deploy(document | {"components": document["components"][-1:]})
+    written, file = small_parts(store, "imported"), f"{elsewhere.directory / 'lab.export'}"
+    elsewhere.run(f"export lab {file} --passphrase-file {secrets / 'passphrase'}")
+    elsewhere.run("abandon lab")
+    store.client.delete_object(Bucket=BUCKET, Key=written[-1])
+    elsewhere.run(f"import {file} --passphrase-file {secrets / 'passphrase'}")
+    assert small_parts(store, "imported")[-1] > written[-1]
+
+
+def test_machines_keep_their_schedule_only_with_restic(elsewhere: Computer, store: ObjectStore, tmp_path: Path) -> None:
+    (programs := tmp_path / "bin").mkdir()
+    elsewhere.home.environ["PATH"] = str(programs)
+    document = scheduled_document(store, "timed", elsewhere.directory / "secrets")
+    elsewhere.deploy(document | {"components": document["components"][-1:]})
+    assert "the restic of this computer, and it has none" in elsewhere.run("backup lab", 1)
+    assert elsewhere.conditions()["BackupsOnSchedule"] == "False" and not store.keys("timed/lab.restic")
+    (programs / "restic").symlink_to(str(shutil.which("restic")))
+    elsewhere.run(f"simulator inject clock-skew lab/box seconds={220 * 86400}")
+    until(lambda: store.keys("timed/lab.restic/box/snapshots"))
+    assert elsewhere.home.json("backups", f"s3://{BUCKET}/timed", "--verify")[0]["file"].endswith("01T030000Z")

@@ -1,10 +1,10 @@
-"""The data that a history must not lose: a Secret made by hand, and files in three claims and a Docker volume."""
+"""The data that a history must not lose: a Secret made by hand, and files in claims, a Docker volume and host paths."""
 
 from __future__ import annotations
 
 import asyncio
 import base64
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TypeVar
 
@@ -16,7 +16,18 @@ from core.kube.streams.exec import execute
 from core.model.document import parse
 from core.store.store import Store
 from core.support.errors import Transient
-from tests.simulator.histories.documents import CLUSTER, HOST, MANIFEST, MOUNT, POD, RELEASE, Object, component
+from tests.simulator.histories.documents import (
+    CLUSTER,
+    HOST,
+    HOST_PATHS,
+    MANIFEST,
+    MOUNT,
+    POD,
+    RELEASE,
+    Object,
+    component,
+    has_host_path,
+)
 from tests.simulator.histories.sandbox import Sandbox
 from tests.simulator.lab import PATIENCE
 
@@ -25,11 +36,21 @@ Result = TypeVar("Result")
 
 @dataclass(frozen=True, slots=True)
 class Canary:
-    """`name` is that of its loss. It may only be deleted with its `owner`, and can be read through its `user`."""
+    """`name` is that of its loss. It may only be deleted with its `owner`, and can be read through its `user`.
+
+    A host path has the machine in its loss's name: "COMPONENT/MACHINE:PATH".
+    """
 
     name: str
     owner: str
     user: str
+
+    @property
+    def host_path(self) -> str:
+        return self.name.partition(":")[2]
+
+    def is_used_in(self, document: Object) -> bool:
+        return has_host_path(document, self.user) if self.host_path else bool(component(document, self.user))
 
 
 SECRET = Canary("alpha/shop/secret/token", CLUSTER, MANIFEST)
@@ -37,7 +58,9 @@ LEDGER = Canary("alpha/default/ledger", CLUSTER, POD)
 STOCK = Canary("alpha/shop/stock", MANIFEST, MANIFEST)
 COINS = Canary("alpha/till/coins", RELEASE, RELEASE)
 FILES = Canary("box/files", HOST, HOST)
-VOLUMES = (LEDGER, STOCK, COINS, FILES)
+UPLOADS = Canary(f"box/:{HOST_PATHS[HOST]}", HOST, HOST)
+MEDIA = Canary(f"alpha/:{HOST_PATHS[POD]}", CLUSTER, POD)
+VOLUMES = (LEDGER, STOCK, COINS, FILES, UPLOADS, MEDIA)
 CANARIES = (SECRET, *VOLUMES)
 
 _SECRETS = "/api/v1/namespaces/shop/secrets"
@@ -71,7 +94,10 @@ def read_revisions(kubeconfig: str) -> list[str]:
 
 
 def exchange(sandbox: Sandbox, document: Object, values: Mapping[Canary, str]) -> dict[Canary, str]:
-    """Write new values as the applications do, and return those that they found: "" where there was none."""
+    """Write new values as the applications do, and return those that they found: "" where there was none.
+
+    A restore may leave a host path on several nodes; their values are then separated by spaces.
+    """
 
     async def work(context: EnvironmentContext) -> dict[Canary, str]:
         return {canary: await _EXCHANGES[canary](context, document, value) for canary, value in values.items()}
@@ -143,11 +169,42 @@ def _is_running(pod: Object) -> bool:
 
 
 async def _in_docker(context: EnvironmentContext, document: Object, value: str) -> str:
-    host = component(document, HOST)
-    machine = await context.connections.get(host.get("hostname") or host["name"])
+    machine = await context.connections.get(_host_machine(document))
     former = await machine.run(f"cat {_IN_DOCKER}", check=False)
     await machine.run(f"echo {value} > {_IN_DOCKER}")
     return former.stdout.strip()
 
 
-_EXCHANGES = {SECRET: _in_secret, LEDGER: _in_ledger, STOCK: _in_stock, COINS: _in_coins, FILES: _in_docker}
+def _host_machine(document: Object) -> str:
+    host = component(document, HOST)
+    return str(host.get("hostname") or host["name"])
+
+
+async def _in_uploads(context: EnvironmentContext, document: Object, value: str) -> str:
+    return await _in_host_path(context, [_host_machine(document)], _host_machine(document), UPLOADS, value)
+
+
+async def _in_media(context: EnvironmentContext, document: Object, value: str) -> str:
+    """The pod writes where it runs now, which need not be where it has written before."""
+    pod, api = component(document, POD), await context.api("alpha")()
+    name = await _running_pod(api, "default", f"id={pod['name']}", pod.get("replicas", 1))
+    node = (await api.get(f"/api/v1/namespaces/default/pods/{name}") or {})["spec"]["nodeName"]
+    nodes = [each.name for each in context.clusters["alpha"].blueprint.layout.nodes]
+    return await _in_host_path(context, nodes, node, MEDIA, value)
+
+
+async def _in_host_path(
+    context: EnvironmentContext, machines: Sequence[str], writer: str, canary: Canary, value: str
+) -> str:
+    file, former = f"{canary.host_path}/canary", []
+    for machine in [await context.connections.get(name) for name in machines]:
+        former += (await machine.run(f"cat {file}", check=False)).stdout.split()
+        await machine.run(f"rm -f {file}")
+    await (await context.connections.get(writer)).run(f"echo {value} > {file}")
+    return " ".join(former)
+
+
+_EXCHANGES = {
+    **{SECRET: _in_secret, LEDGER: _in_ledger, STOCK: _in_stock, COINS: _in_coins, FILES: _in_docker},
+    **{UPLOADS: _in_uploads, MEDIA: _in_media},
+}

@@ -21,6 +21,7 @@ from tests.simulator.forking import run_forked
 from tests.simulator.histories import server
 
 KILLED = -signal.SIGKILL
+PASSPHRASE = "open sesame"
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,7 +43,7 @@ def run(home: Path, words: Sequence[str], kill_at: int | None = None) -> Result:
         "GONDOLIER_HOME": str(home),
         "GONDOLIER_CONFIG": str(home / "config.toml"),
         "GONDOLIER_CACHE": str(home.with_name("cache")),
-        "GONDOLIER_PASSPHRASE": "open sesame",
+        "GONDOLIER_PASSPHRASE": PASSPHRASE,
     }
     stdout, stderr = home.with_name("stdout"), home.with_name("stderr")
     code = run_forked(words, environ, stdout, stderr, partial(_prepare, words, kill_at))

@@ -15,6 +15,9 @@ RELEASE = "HelmRelease"
 MOUNT = "/data"
 """Where each application has its volume."""
 
+HOST_PATHS = {HOST: "/srv/uploads", POD: "/srv/media"}
+"""The host has its own from the beginning. The pod does not: no server would repair a node that may have it."""
+
 
 def _application(claim: str) -> Object:
     return {"name": "db", "image": "busybox:1.36", "command": ["sleep", "infinity"]} | {
@@ -72,13 +75,27 @@ _COMPONENTS: list[Object] = [
 
 
 def first_document() -> Object:
-    """A cluster with the claims of a pod, a manifest and a release, and a Docker host with a volume."""
-    return {"environment": "lab", "provider": {"kind": "simulated"}, "components": copy.deepcopy(_COMPONENTS)}
+    """A cluster with the claims of a pod, a manifest and a release, and a Docker host with a volume and a host path."""
+    document = {"environment": "lab", "provider": {"kind": "simulated"}, "components": copy.deepcopy(_COMPONENTS)}
+    _switch_host_path(document, HOST)
+    return document
 
 
 def component(document: Object, kind: str) -> Object:
     """The component of a kind; empty if the document has none."""
     return next((part for part in document.get("components") or () if part["kind"] == kind), {})
+
+
+def has_host_path(document: Object, kind: str) -> bool:
+    """Whether the pod or the Docker host writes to its host path."""
+    return any(HOST_PATHS[kind] in each["volumes"] for each in component(document, kind).get("applications", ()))
+
+
+def _switch_host_path(document: Object, kind: str) -> None:
+    path = HOST_PATHS[kind]
+    for application in component(document, kind).get("applications", ()):
+        if application["volumes"].pop(path, None) is None:
+            application["volumes"][path] = {"kind": "host-path", "path": path}
 
 
 def _rename(part: Object, field: str = "name") -> None:
@@ -152,6 +169,7 @@ EDITS: Mapping[str, Callable[[Object], None]] = {
     "rename the release's component": lambda document: _rename(component(document, RELEASE)),
     "remove the release": lambda document: _remove(document, RELEASE),
     "rename the pod": lambda document: _rename(component(document, POD)),
+    "add or remove the pod's host path": lambda document: _switch_host_path(document, POD),
     "rename the pool": _rename_pool,
     "add or remove the machines' settings": _switch_settings,
     "rename the host's machine": lambda document: _rename(component(document, HOST), "hostname"),

@@ -15,8 +15,9 @@ from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
 from core.actions import COMPONENT_ACTIONS
 from core.actions.declared import UPDATE_SYSTEM, UPKEEP
 from core.store.buckets.path import BucketPath, Location
-from tests.simulator.histories.canaries import CANARIES, SECRET
-from tests.simulator.histories.commands import KILLED
+from tests.object_store import ObjectStore, backups_field
+from tests.simulator.histories.canaries import SECRET, VOLUMES
+from tests.simulator.histories.commands import KILLED, PASSPHRASE
 from tests.simulator.histories.documents import CLUSTER, EDITS, HOST, POD, component, first_document
 from tests.simulator.histories.model import Model
 from tests.simulator.histories.operator import REFUSED, Operator
@@ -49,10 +50,13 @@ def prepare(sandbox: Sandbox) -> Model:
 class History(RuleBasedStateMachine):
     """Rules have no preconditions: what is not possible now must be refused, and change nothing."""
 
-    def __init__(self, sandbox: Sandbox, model: Model, bucket: BucketPath | None = None) -> None:
-        """Without an empty folder in a `bucket`, all files are local."""
+    def __init__(
+        self, sandbox: Sandbox, model: Model, bucket: BucketPath | None = None, store: ObjectStore | None = None
+    ) -> None:
+        """Without an empty folder in a `bucket` of a `store`, all files are local, and machines write no backups."""
         super().__init__()
         self._bucket, self._in_bucket = bucket, list[Location]()
+        self._store, self._scheduled = store, list[Location]()
         self.sandbox = sandbox
         self.model = model
         self.operator = Operator(sandbox, model)
@@ -127,12 +131,34 @@ class History(RuleBasedStateMachine):
         self.operator.perform(name, "lab", *(nightly if name == "maintain" else [str(file)]), *options, kill_at=kill_at)
         self._in_bucket += [file] if bucket and file.exists() else []
         if name == "backup" and file.exists():
-            self.model.save(file.name, CANARIES if options else [SECRET])
+            self.model.save(file.name, self.operator.saveable() if options else [SECRET])
+
+    @rule(kill_at=kills, then=st.sampled_from(["", "restore", "restore a volume", "destroy"]), choice=choices)
+    def save_by_machines(self, kill_at: int | None, then: str = "", choice: int = 0) -> None:
+        """The document gets `backups` first. Few histories would draw a restore of the new backup by themselves."""
+        document = self.sandbox.document(draft=True) or {}
+        if self._store and "backups" not in document:
+            field = backups_field(self._store, str(self._bucket), self.sandbox.directory / "secrets", PASSPHRASE)
+            self.operator.apply(document | {"backups": field})
+            self.operator.deploy(kill_at)
+        if (name := self.operator.have_machines_save()) is None:
+            return
+        self._scheduled.append(name)
+        if then == "restore":
+            self.restore("backup", -1, False, kill_at)
+        elif then == "restore a volume":
+            self.restore_volume(-1, choice, kill_at)
+        elif then == "destroy":
+            self.destroy(-1, None)
+
+    @rule(backup=choices, volume=choices, kill_at=kills)
+    def restore_volume(self, backup: int, volume: int, kill_at: int | None) -> None:
+        self.operator.restore_volume(_pick(self._backups(), backup), _pick(VOLUMES, volume), kill_at)
 
     @rule(source=st.sampled_from(["snapshot", "backup"]), choice=choices, roll_back=st.booleans(), kill_at=kills)
     def restore(self, source: str, choice: int, roll_back: bool, kill_at: int | None) -> None:
         files: Sequence[Location] = self.sandbox.snapshots() if source == "snapshot" else []
-        self.operator.restore(_pick(files or self._files("backup"), choice), kill_at, roll_back=roll_back)
+        self.operator.restore(_pick(files or self._backups(), choice), kill_at, roll_back=roll_back)
 
     @rule(first=choices, second=st.none() | choices, recover=st.booleans(), kill_at=kills)
     def lose_machines(self, first: int, second: int | None, recover: bool, kill_at: int | None) -> None:
@@ -218,6 +244,9 @@ class History(RuleBasedStateMachine):
         """The ids of the trash's entries, the oldest first."""
         entries = json.loads(self.operator.run("trash", "--json").stdout)
         return [entry["id"] for entry in sorted(entries, key=lambda entry: entry["time"])]
+
+    def _backups(self) -> list[Location]:
+        return [*self._files("backup"), *self._scheduled]
 
     def _files(self, suffix: str) -> list[Location]:
         files = (*self.sandbox.directory.iterdir(), *self._in_bucket)

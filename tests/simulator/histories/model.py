@@ -21,6 +21,7 @@ class Model:
         self.struck: set[Canary] = set()
         self.saved: dict[str, Expected] = {}
         self._written = 0
+        self._ever = dict(self.expected)
 
     def new_values(self, canaries: Iterable[Canary]) -> dict[Canary, str]:
         """A value for each canary that none has had."""
@@ -30,6 +31,7 @@ class Model:
     def written(self, values: Mapping[Canary, str]) -> None:
         """These canaries have exactly these values now."""
         self.expected |= {canary: frozenset({value}) for canary, value in values.items()}
+        self._ever |= {canary: self._ever[canary] | {value} for canary, value in values.items()}
         self.struck -= values.keys()
 
     def announced(self, canaries: Iterable[Canary]) -> None:
@@ -45,14 +47,27 @@ class Model:
         values = {canary: self.expected[canary] | ({EMPTY} if canary in self.struck else set()) for canary in canaries}
         self.saved.setdefault(name, values)
 
+    def save_by_machines(self, name: str, canaries: Iterable[Canary]) -> None:
+        """Like `save`; but what no machine has now may come from any earlier backup, also from an unasked one."""
+        self.save(name, canaries)
+        gaps = {canary: self._ever[canary] for canary, values in self.saved[name].items() if EMPTY in values}
+        self.saved[name] = {**self.saved[name], **gaps}
+
     def restored(self, name: str, omitted: Collection[Canary]) -> None:
-        """The canaries in a file have gone back to it, except those whose component is not deployed."""
-        restored = {canary: values for canary, values in self.saved[name].items() if canary not in omitted}
+        """The canaries in a file have gone back to it, except those whose component is not deployed.
+
+        An empty host path is in no backup, so it keeps what it has now.
+        """
+        restored = {
+            canary: values | (self.expected[canary] if canary.host_path and EMPTY in values else set())
+            for canary, values in self.saved[name].items()
+            if canary not in omitted
+        }
         self.expected |= restored
         self.struck -= restored.keys()
 
 
 def named_in(names: Iterable[str]) -> set[Canary]:
-    """The canaries that are lost with the losses of these names."""
+    """The canaries that are lost with the losses of these names; host paths only with their whole component."""
     pairs = itertools.product(CANARIES, names)
     return {canary for canary, name in pairs if f"{canary.name}/".startswith(f"{name}/")}

@@ -6,10 +6,11 @@ import json
 import re
 import subprocess
 from collections.abc import Collection, Sequence
+from itertools import product
 
 import yaml
 
-from core.store.buckets.path import Location
+from core.store.buckets.path import Location, location
 from tests.releases import write_files
 from tests.simulator.histories import commands, server
 from tests.simulator.histories.canaries import CANARIES, SECRET, VOLUMES, Canary, exchange, read_revisions, read_secret
@@ -25,12 +26,16 @@ _NEWER = "upgrade the cluster first"
 _UNFINISHED = "a key rotation is not finished"
 _MIXED = "an upgrade is not finished"
 _BY_HAND = "was not made by a deployment"
+_ATTEMPT_FAILED = "BackupsOnSchedule"
+_SEVERAL = "has several volumes"
 _LEFT = "left to `gondolier deploy lab`"
 _EMPTIED = re.compile(r"claim (\S+) starts empty")
 _REPORTED = re.compile(r"lost for good: (\S+): ")
 _AWAITING = re.compile(r"volume (\S+) starts empty, unless the backup has it")
-_OMITTED = re.compile(r"(?:claim|volume) (\S+) is not restored: the deployed document has no")
-_ACCEPTANCE = re.compile(r"--accept-loss ([\w/.-]*\w)")
+_OMITTED = re.compile(r"(?:claim|volume|host path) (\S+) is not restored: ")
+_HOST_PATH = re.compile(r"\w+/([\w.-]+):(/[\w/]+)")
+_SCHEDULED = re.compile(r"s3://\S+-\d{8}T\d{6}Z")
+_ACCEPTANCE = re.compile(r"--accept-loss ([\w/.:-]*\w)")
 
 
 class Operator:
@@ -45,6 +50,7 @@ class Operator:
         self._rotation_was_stopped = False
         self._has_chosen_nodes = False
         self._has_rolled_back = False
+        self._was_unsettled = False
 
     def perform(self, *words: str, kill_at: int | None = None) -> Result:
         """Run a command that needs the lock: first while another run has it, then in earnest."""
@@ -65,13 +71,22 @@ class Operator:
         may_fail = not self.settled or (self._rotation_was_stopped and _UNFINISHED in result.stderr)
         may_fail |= self._has_chosen_nodes and words[0] == "maintain" and _MIXED in result.stderr
         may_fail |= self._has_rolled_back and words[0] == "maintain" and _BY_HAND in result.stderr
+        # A machine that tried to write a backup during a fault tries again only after a while.
+        self._was_unsettled |= not self.settled
+        may_fail |= self._was_unsettled and words[0] == "maintain" and _ATTEMPT_FAILED in result.stderr
         self._rotation_was_stopped |= words[0] == "rotate" and result.code in (KILLED, FAILED)
         assert result.code in (0, KILLED, REFUSED, NOT_FOUND, *((FAILED,) if may_fail else ())), result.output
         assert "Traceback" not in result.output and "should not happen" not in result.output, result.output
         self.settled &= result.code not in (KILLED, FAILED)
         for snapshot in self.sandbox.snapshots():
             self.model.save(snapshot.name, [SECRET])
+        self.model.announced({*VOLUMES} - {*self.saveable()})
         return result
+
+    def saveable(self) -> list[Canary]:
+        """A host path is data only while the deployed document has it."""
+        document = self.sandbox.document(draft=False)
+        return [each for each in CANARIES if not each.host_path or document is None or each.is_used_in(document)]
 
     def _check_untouched(self, before: dict[str, object], result: Result) -> None:
         after = self.sandbox.state()
@@ -146,7 +161,52 @@ class Operator:
             and all(component(version, canary.owner) for version in declared)
         }
         assert not safe, f"the plan loses {safe}, which it could keep"
-        self.model.announced(lost)
+        self.model.announced(lost | self._host_paths_in(" ".join(names)))
+
+    def _host_paths_in(self, text: str) -> set[Canary]:
+        """The canaries in the host paths that a text names. They never move, so their machine's leaving is a loss."""
+        disks, expected = self.sandbox.disks(), self.model.expected
+
+        def is_elsewhere(canary: Canary, machine: str) -> bool:
+            others = (disk for disk in disks if disk.machine != machine)
+            return any(disk.holds(value) for disk in others for value in expected[canary] if value)
+
+        return {
+            canary
+            for (machine, path), canary in product(_HOST_PATH.findall(text), VOLUMES)
+            if canary.host_path == path and not is_elsewhere(canary, machine)
+        }
+
+    def have_machines_save(self) -> Location | None:
+        """Have the machines write a backup; returns its name. Without `backups`, that is refused."""
+        is_scheduled = "backups" in (self.sandbox.document(draft=False) or {})
+        result = self.perform("backup", "lab")
+        assert is_scheduled or result.code in (REFUSED, NOT_FOUND), result.output
+        if result.code != 0:
+            return None
+        name = location(_SCHEDULED.findall(result.output)[-1])
+        self.model.save_by_machines(name.name, self.saveable())
+        if self.settled:
+            self.use_data()
+        return name
+
+    def restore_volume(self, file: Location, canary: Canary, kill_at: int | None) -> None:
+        """Restore one volume; all other canaries stay as they are."""
+        saved, deployed = self.model.saved[file.name].get(canary), self.sandbox.document(draft=False) or {}
+        certain = self.settled and saved and EMPTY not in saved and canary.is_used_in(deployed)
+        words = ["restore", str(file), "--volume", canary.host_path or canary.name, "--yes"]
+        result = self.perform(*words, kill_at=kill_at)
+        if names := _asked_for(result):
+            result = self.run(*words, *_accepting(names), kill_at=kill_at)
+        # Several nodes may have the pod's host path, and then the user has to name one.
+        assert result.code in (0, KILLED) or not certain or _SEVERAL in result.stderr, result.output
+        if result.code == 0:
+            assert saved, f"{file.name} does not have {canary.name}"
+            self.model.restored(file.name, omitted={*CANARIES} - {canary})
+        elif saved and result.code not in (REFUSED, NOT_FOUND):
+            self.model.allow({canary: saved})
+        if result.code == 0 and self.settled:
+            self.use_data()
 
     def restore(self, file: Location, kill_at: int | None = None, *, roll_back: bool = False) -> Result:
         """Restore a snapshot or a backup. On a settled cluster, only a roll back since may keep that from working."""
@@ -157,7 +217,10 @@ class Operator:
         if certain and kill_at is None and _NEWER not in result.stderr:
             assert result.code == 0, f"{file.name} does not restore:\n{result.output}"
         if result.code == 0:
-            self.model.restored(file.name, omitted=named_in(_OMITTED.findall(result.output)))
+            omitted = _OMITTED.findall(result.output)
+            paths = {canary for canary in VOLUMES for name in omitted if name.endswith(f":{canary.host_path}")}
+            self.model.restored(file.name, omitted=named_in(omitted) | paths)
+            self.model.announced({*VOLUMES} - {*self.saveable()})
         elif result.code not in (REFUSED, NOT_FOUND):
             self.model.allow(saved)
             self.model.announced(named_in(_AWAITING.findall(result.output)))
@@ -173,6 +236,7 @@ class Operator:
             result = self.run(*words, *_accepting(names), kill_at=kill_at)
         if result.code != REFUSED:
             self.model.announced(canary for canary in {*VOLUMES} - {*replaced} if canary.name in result.output)
+            self.model.announced(self._host_paths_in(result.output) - {*replaced})
         return result
 
     def lose(self, disk: Disk) -> None:
@@ -195,7 +259,7 @@ class Operator:
         result = self.run(server.REPAIR, disk.machine, kill_at=kill_at)
         assert [self.sandbox.document(draft=draft) for draft in (False, True)] == documents
         assert result.code != 0 or not (_REPORTED.search(result.output) or _EMPTIED.search(result.output))
-        had_data = any(component(documents[0] or {}, canary.user) for canary in self.model.struck - struck)
+        had_data = any(canary.is_used_in(documents[0] or {}) for canary in self.model.struck - struck)
         if has_failed or (was_settled and had_data):
             assert disk.machine not in {each.machine for each in self.sandbox.disks()}, result.output
 
@@ -211,9 +275,10 @@ class Operator:
     def use_data(self) -> None:
         """After a complete deployment the applications find their data, and write new data."""
         document = self.sandbox.document(draft=False) or {}
-        values = self.model.new_values(canary for canary in CANARIES if component(document, canary.user))
+        values = self.model.new_values(canary for canary in CANARIES if canary.is_used_in(document))
         for canary, value in exchange(self.sandbox, document, values).items():
-            assert value in self.model.expected[canary], f"{canary.name} has {value!r}: {self.model.expected[canary]}"
+            expected = self.model.expected[canary]
+            assert expected.intersection(value.split(" ")), f"{canary.name} has {value!r}: {expected}"
         self.model.written(values)
         self.settled = True
 

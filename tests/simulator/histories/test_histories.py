@@ -14,9 +14,11 @@ from hypothesis import HealthCheck, Phase, seed, settings
 from hypothesis.stateful import run_state_machine_as_test
 
 from core.store.buckets.path import BucketPath
+from tests.buckets.scheduled import needs_restic
 from tests.object_store import BUCKET, ObjectStore, needs_store, store
 from tests.releases import needs_helm
 from tests.seed import SEED
+from tests.simulator.histories.canaries import VOLUMES
 from tests.simulator.histories.history import History, copy_of, prepare
 from tests.simulator.histories.sandbox import Sandbox
 
@@ -50,7 +52,7 @@ def begin(tmp_path_factory: pytest.TempPathFactory) -> Begin:
 def begin_with_bucket(begin: Begin, store: ObjectStore) -> Begin:
     """Each history has a folder of its own."""
     numbers = itertools.count()
-    return lambda: begin(BucketPath(BUCKET, f"history-{next(numbers)}"))
+    return lambda: begin(BucketPath(BUCKET, f"history-{next(numbers)}"), store)
 
 
 def try_histories(begin: Begin, part: str, histories: int, steps: int) -> None:
@@ -75,6 +77,7 @@ def test_some_histories(begin: Begin) -> None:
 @pytest.mark.timeout(1800)
 @pytest.mark.parametrize("part", range(math.ceil(COUNT / PART)))
 @needs_store
+@needs_restic
 def test_many_histories(begin_with_bucket: Begin, part: int) -> None:
     try_histories(begin_with_bucket, str(part), histories=min(PART, COUNT - part * PART), steps=8)
 
@@ -106,6 +109,7 @@ def test_restores_and_losses_across_sizes(begin: Begin) -> None:
 @pytest.mark.long
 @pytest.mark.timeout(1800)
 @needs_store
+@needs_restic
 def test_repairs_between_a_backup_to_a_bucket_and_its_restore(begin_with_bucket: Begin) -> None:
     """Few drawn histories lose a node that may be replaced."""
     history = begin_with_bucket()
@@ -120,6 +124,30 @@ def test_repairs_between_a_backup_to_a_bucket_and_its_restore(begin_with_bucket:
             if kill_at:
                 history.repair()
         history.destroy(-1, None)
+        history.nothing_is_lost_unannounced()
+    finally:
+        history.sandbox.stop()
+
+
+@pytest.mark.long
+@pytest.mark.timeout(1800)
+@needs_store
+@needs_restic
+def test_host_paths_in_scheduled_backups(begin_with_bucket: Begin) -> None:
+    """Few drawn histories give the pod its host path, and then lose it between a backup and a restore."""
+    history = begin_with_bucket()
+    try:
+        history.change("add or remove the pod's host path", None, None)
+        history.save_by_machines(None)
+        for volume in range(len(VOLUMES)):
+            history.restore_volume(-1, volume, None)
+        history.rotate("encryption-key", 80)
+        history.save_by_machines(None)
+        history.lose_machines(0, 2, False, None)
+        history.restore("backup", -1, False, None)
+        history.repair()
+        history.change("one machine", "rename the host's machine", None)
+        history.save_by_machines(None, "destroy")
         history.nothing_is_lost_unannounced()
     finally:
         history.sandbox.stop()
