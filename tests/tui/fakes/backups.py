@@ -95,7 +95,8 @@ class FakeFiles:
         files = [file for file in self.files if {file.path, file.path.parent} & {*paths}]
         if passphrase is None or not verify:
             return files
-        wrong = "" if await passphrase() == PASSPHRASE else "the passphrase is wrong"
+        expected = "" if all(file.scheduled for file in files) else PASSPHRASE
+        wrong = "" if await passphrase() == expected else "the passphrase is wrong"
         return [replace(file, problem=wrong or self.known.problems.get(file.path.name, "")) for file in files]
 
     async def rehearse(self, place: Location, passphrase: Passphrase, report: Report) -> RehearsedBackup:

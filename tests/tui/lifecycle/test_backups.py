@@ -11,6 +11,7 @@ from core.api.home.backups import BackupFile, BackupLabel, RehearsedApplication,
 from core.api.home.losses import Loss
 from core.api.home.orders import Order
 from core.api.home.trash import TrashListing
+from core.api.local.files import BucketPath
 from core.api.status import ConditionStatus
 from core.support.errors import Refusal, Trouble
 from tests.tui.actions.places import read_only
@@ -54,6 +55,21 @@ async def test_the_table_lists_and_verifies_what_belongs_to_the_environment(cons
         await see(driven, "one at a time, 3 are marked")
         await driven.resize(160, 24)
         assert "\x1b" not in await see(driven, "[red]")
+
+
+async def test_a_scheduled_backup_needs_no_passphrase(console: Open, fake: FakeBackend) -> None:
+    fake.backups.directory_list, fake.backups.snapshot_list = [folder := BucketPath("vault", "site")], []
+    fake.transfer.files = [
+        BackupFile(folder / "lab-20260102T030000Z", 9, 2, BackupLabel("lab", NOON, ("alpha",), 2), "", scheduled=True),
+        BackupFile(folder / "other.keys", 0, None, None, "", scheduled=True, hidden=True),
+    ]
+    async with console(SMALL, first=LAB) as driven:
+        await run_command(driven, "backups")
+        assert "unknown" not in await see(driven, "scheduled  unverified")
+        await driven.press("v")
+        await see(driven, "scheduled  verified")
+        await driven.press("R")
+        assert "Passphrase" not in await see(driven, "With the data of volumes")
 
 
 async def test_a_backup_is_rehearsed_and_a_snapshot_is_not(console: Open, fake: FakeBackend) -> None:
