@@ -20,9 +20,9 @@ from core.environment.backups.scheduled.repositories import backups_of, password
 from core.environment.backups.scheduled.savers import Site, nodes_with_data, savers, sites_of
 from core.environment.backups.volume_index import host_path_volume
 from core.environment.context import EnvironmentContext, MachineOwner
-from core.environment.docker_hosts.host_paths import data_paths_of
 from core.environment.host_context import HostContext
 from core.machines.state import Binary, DesiredState, Directory, Unit, combine, stopped_units
+from core.model.host_data import data_paths, declared_host_paths
 from core.model.phases import Phase
 from core.model.schema.duties import Backups
 from core.providers.http_proxy import proxy_settings
@@ -99,7 +99,9 @@ def _docker_volumes(site: Site) -> tuple[str, ...]:
 
 
 async def _host_paths(context: EnvironmentContext, site: Site) -> list[str]:
-    return data_paths_of(context, site) if isinstance(site, HostContext) else await host_data_paths(site)
+    if isinstance(site, HostContext):
+        return data_paths(declared_host_paths(context.environment, site.component))
+    return await host_data_paths(site)
 
 
 def _installation(context: EnvironmentContext, site: Site, node: Node) -> Step:
