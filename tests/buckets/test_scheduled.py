@@ -248,6 +248,25 @@ def test_an_import_writes_what_has_changed(elsewhere: Computer, store: ObjectSto
     assert small_parts(store, "imported")[-1] > written[-1]
 
 
+@pytest.mark.parametrize("by_name", [False, True])
+def test_an_import_from_the_bucket_takes_the_newest_keys_and_changes_no_data(
+    elsewhere: Computer, store: ObjectStore, by_name: bool
+) -> None:
+    folder = f"s3://{BUCKET}/running-{by_name:d}"
+    document = scheduled_document(store, f"running-{by_name:d}", elsewhere.directory / "secrets")
+    elsewhere.deploy(document := document | {"components": document["components"][-1:]})
+    name = elsewhere.back_up()
+    elsewhere.deploy(document | {"backups": document["backups"] | {"keep": 7}})
+    elsewhere.write("later", canaries.FILES)
+    elsewhere.run("abandon lab")
+    elsewhere.give(store)
+    assert "`gondolier import` the backup" in elsewhere.run(f"restore {name} --volume files --yes", 5)
+    assert "no scheduled backup" in elsewhere.run(f"import {folder}-mistyped", 5)
+    elsewhere.run(f"import {name if by_name else folder}")
+    assert "keep: 7" in elsewhere.run("history lab 2") and elsewhere.home.json("plan", "lab") == []
+    assert elsewhere.write("again", canaries.FILES) == {"later"}
+
+
 def test_machines_keep_their_schedule_only_with_restic(elsewhere: Computer, store: ObjectStore, tmp_path: Path) -> None:
     (programs := tmp_path / "bin").mkdir()
     elsewhere.home.environ["PATH"] = str(programs)

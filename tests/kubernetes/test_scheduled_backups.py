@@ -210,7 +210,7 @@ def test_a_dropped_table_comes_back_with_its_volume_alone(site: Site, ledger: Le
     site.shell(f"cd {PAGES} && echo second > index.html")
     web = site.shell("crictl ps --quiet --name site")
 
-    lab.run("import", backup["file"], *site.passphrase)
+    lab.run("import", FOLDER, *site.passphrase)
     losses = ("--accept-loss", "alpha/default/sql-postgresql")
     print(lab.run("restore", backup["file"], "--volume", "sql-postgresql", "--yes", *losses))
 

@@ -19,8 +19,8 @@ from core.environment.backups.contents import choose_contents
 from core.environment.backups.coverage import record_contents
 from core.environment.backups.exporting import describe_file, export_to
 from core.environment.backups.freshness import record_failed, record_verified
-from core.environment.backups.importing import UnlockedExport, verify_checksum
 from core.environment.backups.listing import ONLY_KEYS, ListedBackup
+from core.environment.backups.opening import find_export, unlock_export
 from core.environment.backups.scheduled.folder import with_login
 from core.environment.backups.scheduled.keeping import keep_small_part
 from core.environment.backups.scheduled.requesting import request_backup
@@ -108,7 +108,7 @@ class Transfer:
 
     async def import_(self, file: Location, passphrase: Passphrase, report: Report) -> str:
         """Import the environment of a file, and mark its machines as this home's; returns a sentence."""
-        carried = UnlockedExport(verify_checksum(file), await passphrase())
+        carried = unlock_export(find_export(file), await passphrase())
         name = carried.environment
         with self._entry("import", name, str(file)) as entry:
             carried.import_into(self._store)

@@ -36,11 +36,14 @@ def export_(environment: str, file: Location, passphrase_file: Path | None, as_j
 
 
 @click.command(name="import")
-@click.argument("file", type=LocationType(exists=True))
+@click.argument("file", type=LocationType(exists=True, dir_okay=True))
 @passphrase_option
 @json_option
 def import_(file: Location, passphrase_file: Path | None, as_json: bool) -> None:
-    """Import the environment in FILE, written by `gondolier export`, and operate it from here."""
+    """Import the environment in FILE, written by `gondolier export`, and operate it from here.
+
+    Of s3://BUCKET/FOLDER with scheduled backups, the newest document and keys are taken, and no data changes.
+    """
 
     async def work(backend: BackendApi) -> str:
         return await backend.transfer.import_(
