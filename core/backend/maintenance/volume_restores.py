@@ -81,9 +81,7 @@ class VolumeRestores:
 
     def _refuse_forbidden(self, environment: str) -> None:
         if self._records.store.environments.get(environment) is None:
-            fix = (
-                "`gondolier import` the backup if its machines run, or use `--to ENVIRONMENT` or `--to ./FOLDER`"
-            )
+            fix = "`gondolier import` the backup if its machines run, or use `--to ENVIRONMENT` or `--to ./FOLDER`"
             raise NotFound(f"there is no environment {environment} to restore the volume into", fix=fix)
         self._records.require_writable(environment)
         self._records.refuse_guarded("deploy", environment, "")

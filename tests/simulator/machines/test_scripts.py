@@ -124,6 +124,7 @@ def test_the_list_of_commands_is_complete() -> None:
         "environment/alerts/marks.py": 1,
         "environment/backups/rehearsals/running.py": 1,
         "environment/backups/volumes/freezing.py": 3,
+        "environment/backups/volumes/pausing.py": 1,
         "environment/backups/volumes/restore_steps.py": 1,
         "environment/steps/docker_images.py": 2,
         "environment/visits/asking.py": 1,

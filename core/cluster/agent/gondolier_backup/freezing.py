@@ -45,11 +45,13 @@ def _place(directory: str) -> PurePosixPath:
 def _writable_mounts() -> Iterator[tuple[str, Mount]]:
     """A container that is being started still has the mounts of the machine, among which may be a volume's own disk."""
     seen = {Path("/proc/self/ns/mnt").readlink()}
-    own = _GROUP.findall(Path("/proc/self/cgroup").read_text())
+    own = _GROUP.findall(Path("/proc/self/cgroup").read_text(encoding="utf-8"))
     for process in sorted(Path("/proc").glob("[0-9]*"), key=lambda path: int(path.name)):
         # A process may end at any time, which has several errors.
         with suppress(OSError):
-            groups = [group for group in _GROUP.findall((process / "cgroup").read_text()) if group not in own]
+            groups = [
+                group for group in _GROUP.findall((process / "cgroup").read_text(encoding="utf-8")) if group not in own
+            ]
             if groups and (namespace := (process / "ns/mnt").readlink()) not in seen:
                 yield from ((groups[0], mount) for mount in mounts_of(process.name) if mount.is_writable)
                 seen.add(namespace)
@@ -69,7 +71,7 @@ class Freezer:
     @contextmanager
     def holding(self, consumers: Callable[[], Collection[str]]) -> Iterator[Callable[[], None]]:
         """Freeze the consumers. Yields a check that raises `Changed` if one runs, or is new; it is made at the end."""
-        with self._lock.open("a") as lock:
+        with self._lock.open("a", encoding="utf-8") as lock:
             _acquire(lock.fileno())
             groups = self._find(names := set(consumers()))
 
@@ -88,7 +90,7 @@ class Freezer:
                 self.thaw()
 
     def thaw(self) -> None:
-        noted = self._note.read_text().splitlines() if self._note.exists() else []
+        noted = self._note.read_text(encoding="utf-8").splitlines() if self._note.exists() else []
         for group in (Path(line) for line in noted if line != _LIVENESS):
             with suppress(FileNotFoundError):
                 self._switch(group, on=False)
@@ -105,7 +107,7 @@ class Freezer:
     def _freeze_all(self, groups: Sequence[Path]) -> None:
         # On a Docker host, this service would restart a frozen container in a new control group.
         stopped = [_LIVENESS] if groups and _systemctl("is-active", _LIVENESS) else []
-        self._note.write_text("".join(f"{line}\n" for line in (*groups, *stopped)))
+        self._note.write_text("".join(f"{line}\n" for line in (*groups, *stopped)), encoding="utf-8")
         if stopped:
             _systemctl("stop", _LIVENESS)
         for group in groups:
@@ -126,11 +128,11 @@ class Freezer:
 
     def _switch(self, group: Path, *, on: bool) -> None:
         name, states = ("cgroup.freeze", ("0", "1")) if self._is_v2 else ("freezer.state", ("THAWED", "FROZEN"))
-        (group / name).write_text(states[on])
+        (group / name).write_text(states[on], encoding="utf-8")
 
     def _is_frozen(self, group: Path) -> bool:
         name, state = ("cgroup.events", "frozen 1") if self._is_v2 else ("freezer.state", "FROZEN")
-        return state in (group / name).read_text().splitlines()
+        return state in (group / name).read_text(encoding="utf-8").splitlines()
 
 
 def _acquire(lock: int) -> None:

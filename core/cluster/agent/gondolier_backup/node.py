@@ -54,7 +54,7 @@ class Node:
         """Every directory of a claim, also if no pod uses it; which copy is the real one is decided when it is read."""
         names, found = dict[str, list[str]](), Found()
         with suppress(FileNotFoundError, ValueError):
-            names = json.loads(self._memory.read_text())
+            names = json.loads(self._memory.read_text(encoding="utf-8"))
         with suppress(OSError):
             for volume in self._used_volumes():
                 if str(Path(_directory(volume)).parent) in self._roots:
@@ -67,7 +67,9 @@ class Node:
             claim, persistent_volume = names.get(str(path)) or _usual_names(path)
             found.sources.append(Source("claim", claim, str(path), persistent_volume, _stamp(path)))
         draft = self._memory.with_suffix(".new")
-        draft.write_text(json.dumps({it.directory: [it.name, it.persistent_volume] for it in found.sources}))
+        draft.write_text(
+            json.dumps({it.directory: [it.name, it.persistent_volume] for it in found.sources}), encoding="utf-8"
+        )
         draft.replace(self._memory)
         return found
 
@@ -128,7 +130,7 @@ def _usual_names(directory: Path) -> tuple[str, str]:
 
 def _stamp(directory: Path) -> int:
     file = directory.with_name(f".{directory.name}.stamp")
-    moment = file.read_text().partition(" ")[0].strip() if file.exists() else ""
+    moment = file.read_text(encoding="utf-8").partition(" ")[0].strip() if file.exists() else ""
     return int(moment) if moment.isdecimal() else 0
 
 
@@ -150,7 +152,7 @@ def _node(volume: JSON) -> str:
 
 def _run(*command: str) -> str:
     try:
-        completed = subprocess.run(command, check=False, capture_output=True, text=True, timeout=1900)
+        completed = subprocess.run(command, check=False, capture_output=True, encoding="utf-8", timeout=1900)
     except subprocess.TimeoutExpired:
         raise TimeoutError(f"{Path(command[0]).name} did not end") from None
     if completed.returncode:

@@ -54,9 +54,11 @@ def create_folders(folders: Collection[Path]) -> None:
         folder.mkdir(mode=0o700)
 
 
-def run(*words: str, cwd: Path | None = None, text: str = "") -> None:
+def run(*words: str, cwd: Path | None = None, stdin: str = "") -> None:
     """Raises `Obstacle` if the command fails."""
-    done = subprocess.run(words, input=text, capture_output=True, text=True, errors="replace", cwd=cwd, check=False)
+    done = subprocess.run(
+        words, input=stdin, capture_output=True, encoding="utf-8", errors="replace", cwd=cwd, check=False
+    )
     if done.returncode:
         raise Obstacle(f"{Path(words[0]).name} failed: {' '.join(done.stderr.split())[-300:]}")
 

@@ -81,7 +81,9 @@ def find_original(container: Container) -> Original:
     try:
         bundle = next(bundles)
         spec = json.loads((bundle / "config.json").read_bytes())
-        mounts = Path(f"/proc/{int((bundle / 'init.pid').read_bytes())}/mountinfo").read_text(errors="replace")
+        mounts = Path(f"/proc/{int((bundle / 'init.pid').read_bytes())}/mountinfo").read_text(
+            errors="replace", encoding="utf-8"
+        )
     except (StopIteration, OSError):
         raise Obstacle(f"{container.name} is not running any more") from None
     store, layers = image_layers(read_mounts(mounts))
@@ -93,7 +95,7 @@ class Scene:
 
     def __init__(self, folder: Path, volumes: Mapping[str, Path]) -> None:
         self._folder, self._volumes = folder, volumes
-        self._mounts = read_mounts(Path("/proc/self/mountinfo").read_text(errors="replace"))
+        self._mounts = read_mounts(Path("/proc/self/mountinfo").read_text(errors="replace", encoding="utf-8"))
         self._stand_ins: dict[str, Path | None] = {}
         self.secrets: list[str] = []
 
@@ -101,7 +103,7 @@ class Scene:
         """The image with a new layer. What the live container has written is in no backup, so it is not here."""
         root = self._overlay(":".join(original.layers), original.store)
         if files := original.container.declared.get("files"):
-            run(sys.executable, "-I", "-S", "-c", _WRITE_FILES, cwd=root, text=json.dumps(files))
+            run(sys.executable, "-I", "-S", "-c", _WRITE_FILES, cwd=root, stdin=json.dumps(files))
         return root
 
     def stand_ins(self, original: Original) -> dict[str, str]:

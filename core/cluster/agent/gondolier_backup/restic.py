@@ -13,14 +13,11 @@ import time
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager, suppress
-from typing import IO, TYPE_CHECKING
+from typing import IO, Any
 
 from .listing import CHUNK, archive_of
 from .parts import Part, SavedVolume, decode_snapshot
 from .settings import JSON, Repository
-
-if TYPE_CHECKING:
-    from _typeshed import WriteableBuffer
 
 NO_REPOSITORY, LOCKED, WRONG_PASSWORD, UNREADABLE_FILES = 10, 11, 12, 3
 """restic's exit codes (its manual, "Scripting")."""
@@ -225,7 +222,7 @@ class _Chunks(io.RawIOBase):
     def readable(self) -> bool:
         return True
 
-    def readinto(self, buffer: WriteableBuffer) -> int:
+    def readinto(self, buffer: Any) -> int:
         while not self._rest:
             if (chunk := self._next()) is None:
                 return 0

@@ -70,9 +70,9 @@ class Saver:
         discard_shadows(self.folder / "shadows")
 
     def _origin(self) -> str:
-        if not (file := self.folder / "origin").exists() or not file.read_text():
-            file.write_text(secrets.token_hex(8))
-        return file.read_text()
+        if not (file := self.folder / "origin").exists() or not file.read_text(encoding="utf-8"):
+            file.write_text(secrets.token_hex(8), encoding="utf-8")
+        return file.read_text(encoding="utf-8")
 
 
 @dataclass
@@ -85,7 +85,7 @@ class _Attempt:
 
     def run(self, sources: Sequence[Source]) -> Outcome:
         parent_file = self.saver.folder / "parent"
-        parent = parent_file.read_text() if parent_file.exists() else ""
+        parent = parent_file.read_text(encoding="utf-8") if parent_file.exists() else ""
         etcd, shadows, large = self._etcd(), dict[Source, Shadow](), []
         for group in self._groups([source for source in sources if self._is_ready(source)]):
             with self._reported(group):
@@ -94,7 +94,7 @@ class _Attempt:
         snapshot = self._write_shadows(etcd, shadows, parent)
         for shadow in shadows.values():
             shadow.rest(snapshot)
-        parent_file.write_text(snapshot)
+        parent_file.write_text(snapshot, encoding="utf-8")
         discard_shadows(self.saver.folder / "shadows", but=snapshot)
         for group in large:
             with self._reported(group):

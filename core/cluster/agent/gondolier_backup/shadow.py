@@ -78,7 +78,7 @@ class Shadow:
                     os.ftruncate(file, 0)
                     os.ftruncate(file, piece.size)
                     os.utime(file, ns=(status.st_atime_ns, status.st_mtime_ns))
-        (self.folder / "saved").write_text(snapshot)
+        (self.folder / "saved").write_text(snapshot, encoding="utf-8")
 
     def discard(self) -> None:
         _discard(self._entry)
@@ -177,7 +177,7 @@ def discard_shadows(shadows: Path, *, but: str | None = None) -> None:
 
 
 def _rest_of(entry: Path) -> str:
-    return (entry / "saved").read_text() if (entry / "saved").exists() else ""
+    return (entry / "saved").read_text(encoding="utf-8") if (entry / "saved").exists() else ""
 
 
 def _discard(entry: Path) -> None:

@@ -58,7 +58,7 @@ def mounts_of(process: str) -> Iterator[Mount]:
 
 def mount_of(directory: str) -> Mount:
     with opened(directory, os.O_DIRECTORY) as descriptor:
-        number = Path(f"/proc/self/fdinfo/{descriptor}").read_text().partition("mnt_id:")[2].split()[0]
+        number = Path(f"/proc/self/fdinfo/{descriptor}").read_text(encoding="utf-8").partition("mnt_id:")[2].split()[0]
     return next(mount for mount in mounts_of("self") if mount.id == number)
 
 

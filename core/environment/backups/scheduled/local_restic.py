@@ -40,7 +40,7 @@ def local_restic(bundle: str | None = None) -> str:
 
 def _is_new_enough(program: str) -> bool:
     try:
-        answer = subprocess.run([program, "version"], capture_output=True, text=True, timeout=30, check=False)
+        answer = subprocess.run([program, "version"], capture_output=True, encoding="utf-8", timeout=30, check=False)
     except (OSError, subprocess.TimeoutExpired):
         return False
     version = re.match(r"restic (\d+\.\d+\.\d+)", answer.stdout)
