@@ -76,7 +76,7 @@ def test_one_list_has_files_and_scheduled_backups(site: Computer, elsewhere: Com
     site.run(f"backup lab {file} --passphrase-file {site.directory / 'secrets/passphrase'}")
     listed = site.home.json("backups", FOLDER)
     assert [(each["file"], each["scheduled"]) for each in listed[:2]] == [(file, False), (name, True)]
-    assert (listed[1]["clusters"], listed[1]["volumes"]) == (["alpha"], 4)
+    assert (listed[1]["clusters"], listed[1]["volumes"], listed[1]["omitted"]) == (["alpha"], 4, [])
     assert site.home.json("backups", name, "--verify")[0]["verified"]
     elsewhere.give(store, passphrase="")
     shown = elsewhere.run(f"backups {FOLDER}")

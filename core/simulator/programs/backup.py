@@ -165,7 +165,8 @@ class _Saver:
     def _new_part(self, time: int, present: Any) -> Any:
         settings, keys = self._settings, (*present.declared, *(source.key for source in present.sources))
         part = self._code.parts.Part("", settings.identity, settings.component, settings.machine, time, self.now())
-        return replace(part, others=keys, origin=self._machine.record.machine_id, machines=settings.machines)
+        origin = self._machine.record.machine_id
+        return replace(part, others=keys, origin=origin, machines=settings.machines, foreign=(*present.omitted,))
 
     def _volumes(self, memory: Path) -> Any:
         code, settings = self._code, self._settings

@@ -69,7 +69,9 @@ def test_a_control_plane_lists_where_the_claims_are_also_during_a_move(tmp_path:
         "persistentvolumes": {"items": [volume("near", hostPath={"path": "/a"}), volume("far", csi={})]},
         "namespaces/kube-system/configmaps": {"items": [note]},
     }
-    assert machine.with_claims(etcd) == SavedEtcd("/etcd.db", 1, 1, ("u",), ("shop/near",), ("one:/a", "one:/b"))
+    assert machine.with_claims(etcd) == SavedEtcd(
+        "/etcd.db", 1, 1, ("u",), ("shop/near",), ("one:/a", "one:/b"), ("shop/far",)
+    )
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="not applicable: machines run Linux")

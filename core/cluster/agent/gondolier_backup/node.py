@@ -108,6 +108,7 @@ class Node:
             claims=tuple(claim["metadata"]["uid"] for claim in claims),
             local_volumes=tuple(_claim(volume) for volume in volumes if _directory(volume)),
             places=tuple(f"{_node(it)}:{_directory(it)}" for it in (*volumes, *withdrawn) if _directory(it)),
+            foreign_volumes=tuple(_claim(it) for it in volumes if "claimRef" in it["spec"] and not _directory(it)),
         )
 
 

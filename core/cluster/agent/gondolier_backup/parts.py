@@ -41,6 +41,7 @@ class SavedEtcd:
     """An uncompressed snapshot of etcd at `path`. `claims` are the cluster's uids, None if the API did not answer.
 
     `local_volumes` are the names of those with data on its machines, None likewise; `places` has their "NODE:PATH".
+    `foreign_volumes` are the names of the other bound claims, which no backup can hold.
     """
 
     path: str
@@ -49,6 +50,7 @@ class SavedEtcd:
     claims: tuple[str, ...] | None = None
     local_volumes: tuple[str, ...] | None = None
     places: tuple[str, ...] | None = None
+    foreign_volumes: tuple[str, ...] | None = None
 
 
 @dataclass(frozen=True)
@@ -57,7 +59,7 @@ class Part:
 
     `id` is the snapshot's, and `identity` the environment's id. `others` are the keys of the volumes that the machine
     has or should have, and that are not in this part. `origin` differs for a new machine with the same name, and
-    `machines` are all of the component that write parts.
+    `machines` are all of the component that write parts. `foreign` names the machine's volumes that no backup can hold.
     """
 
     id: str
@@ -71,6 +73,7 @@ class Part:
     others: tuple[str, ...] = ()
     origin: str = ""
     machines: tuple[str, ...] = ()
+    foreign: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

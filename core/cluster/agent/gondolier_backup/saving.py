@@ -56,7 +56,7 @@ class Saver:
             (self.folder / name).mkdir(0o700, parents=True, exist_ok=True)
         settings, keys = self.settings, (*found.declared, *(source.key for source in found.sources))
         part = Part("", settings.identity, settings.component, settings.machine, moment, time.time())
-        part = replace(part, others=keys, origin=self._origin(), machines=settings.machines)
+        part = replace(part, others=keys, origin=self._origin(), machines=settings.machines, foreign=(*found.omitted,))
         try:
             return _Attempt(self, part, is_disturbed, Outcome(omitted=dict(found.omitted))).run(found.sources)
         finally:

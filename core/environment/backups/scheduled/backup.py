@@ -12,12 +12,13 @@ from contextlib import contextmanager
 from dataclasses import asdict
 from typing import IO, Any, cast
 
-from core.cluster.agent.gondolier_backup.parts import Part, SavedVolume
+from core.cluster.agent.gondolier_backup.parts import Part, SavedVolume, backup_at
 from core.cluster.etcd.snapshots import snapshot_name
 from core.cluster.spec.keyring import ENCRYPTION, RETIRED, Key, configuration, keys_in, read_keys
 from core.environment.backups.exporting import KEYS, ROWS, SNAPSHOTS
 from core.environment.backups.importing import UnlockedExport
 from core.environment.backups.scheduled.etcd_snapshot import bare_label, labelled_snapshot
+from core.environment.backups.scheduled.folder import Series
 from core.environment.backups.scheduled.reading import Repositories, parts_at
 from core.environment.backups.volume_index import VOLUMES, Volume
 from core.model.environment import Environment
@@ -42,20 +43,38 @@ def volume_of(part: Part, saved: SavedVolume) -> Volume:
     return Volume(kind, part.component, saved.name, part.machine, saved.directory, saved.persistent_volume)
 
 
-def label_of(environment: str, identity: str, moment: int, parts: Sequence[Part]) -> Label:
-    clusters = tuple(sorted(part.component for part in parts if part.etcd))
-    # Parts do not list the data that no backup can hold, so they never say that nothing is omitted.
-    omitted = tuple(sorted(_unsaved(parts, moment))) or None
-    return Label(environment, identity, moment, clusters, sum(len(part.volumes) for part in parts), omitted)
+def label_of(series: Series, declared: Environment, moment: int, parts: Sequence[Part]) -> Label:
+    """The label of the backup of a time, from all parts of its components."""
+    chosen = backup_at(parts, moment)
+    clusters, volumes = sorted(part.component for part in chosen if part.etcd), sum(len(it.volumes) for it in chosen)
+    current = [part for part in parts if part.time == moment]
+    unsaved = tuple(sorted(_unsaved(chosen, current)))
+    omitted = unsaved if unsaved or _list_all_data(declared, current) else None
+    return Label(series.environment, series.identity, moment, tuple(clusters), volumes, omitted)
 
 
-def _unsaved(parts: Sequence[Part], moment: int) -> set[str]:
-    """The volumes that existed then and that no part has, by their names in losses."""
-    claims = {f"{part.component}/{name}" for part in parts if part.etcd for name in part.etcd.local_volumes or ()}
-    others = ((part, _named(key)) for part in parts if part.time == moment for key in part.others)
+def _list_all_data(declared: Environment, current: Sequence[Part]) -> bool:
+    """Whether every machine has written its part of a time, and every cluster's API has named its claims."""
+    answered = {part.component for part in current if part.etcd and part.etcd.foreign_volumes is not None}
+    return (
+        answered >= {cluster.name for cluster in declared.clusters()}
+        and {part.component for part in current} >= {host.name for host in declared.hosts()}
+        and {part.machine for part in current} >= {machine for part in current for machine in part.machines}
+    )
+
+
+def _unsaved(parts: Sequence[Part], current: Sequence[Part]) -> set[str]:
+    """The volumes that a backup's parts lack, by their names in losses; the `current` parts are those of its time."""
+    claims = {f"{part.component}/{name}" for part in (*parts, *current) for name in _claims_in(part)}
+    others = ((part, _named(key)) for part in current for key in part.others)
     # A cluster knows its claims better than a machine, which may have a directory that is left over.
     named = {volume_of(part, other).path for part, other in others if other.kind != "claim"}
     return (claims | named) - {volume_of(part, saved).path for part in parts for saved in part.volumes}
+
+
+def _claims_in(part: Part) -> tuple[str, ...]:
+    listed = (*(part.etcd.local_volumes or ()), *(part.etcd.foreign_volumes or ())) if part.etcd else ()
+    return *listed, *part.foreign
 
 
 def _named(key: str) -> SavedVolume:
@@ -86,7 +105,8 @@ class ScheduledBackup(UnlockedExport):
         declared, series = document_in(small_part), repositories.series
         self._small_part, self._repositories = small_part, repositories
         self._parts = parts_at(parts, saving_components(declared), moment)
-        self.file, self.label = series.name_at(moment), label_of(self.environment, series.identity, moment, self._parts)
+        own = [part for part in parts if part.component in saving_components(declared)]
+        self.file, self.label = series.name_at(moment), label_of(series, declared, moment, own)
         self._etcd = {_snapshot_member(part): part for part in self._parts if part.etcd}
         self._volumes = {volume_of(part, saved): (part, saved) for part in self._parts for saved in part.volumes}
         self._texts = {f"{KEYS}{name}": content for name, content in added.items()}
@@ -94,7 +114,7 @@ class ScheduledBackup(UnlockedExport):
             self._texts[VOLUMES] = json.dumps([asdict(volume) for volume in self._volumes]).encode()
         archives = (volume.member for volume in self._volumes)
         self.members = [*dict.fromkeys([*small_part.members, *self._texts, *self._etcd, *archives])]
-        self.notes = [*self._earlier_data(moment), *self._missing_data(declared, moment)]
+        self.notes = [*self._earlier_data(moment), *self._missing_data(declared)]
         self._fetched: dict[str, IO[bytes]] = {}
         self._turn = threading.Lock()
 
@@ -145,12 +165,12 @@ class ScheduledBackup(UnlockedExport):
             if part.time != moment:
                 yield f"{title} was not saved then: it comes from the earlier backup of {local_time(part.time)}"
 
-    def _missing_data(self, declared: Environment, moment: int) -> Iterator[str]:
+    def _missing_data(self, declared: Environment) -> Iterator[str]:
         saved = {part.component for part in self._etcd.values()}
         yield from (
             f"no backup until then has etcd of {each.name}" for each in declared.clusters() if each.name not in saved
         )
-        yield from (f"no backup until then has {path}" for path in sorted(_unsaved(self._parts, moment)))
+        yield from (f"no backup until then has {path}" for path in (self.label and self.label.omitted) or ())
         for host in declared.hosts():
             has_claims = any(application.writable_claims for application in host.applications)
             if has_claims and all(part.component != host.name for part in self._parts):

@@ -79,7 +79,7 @@ def _entries(series: Series, passwords: dict[str, str], declared: Environment) -
         # A component that was removed is in no backup after its last part.
         components = {*saving_components(declared), *(part.component for part in parts if part.time >= moment)}
         chosen = parts_at(parts, sorted(components), moment)
-        label = label_of(series.environment, series.identity, moment, chosen)
+        label = label_of(series, declared, moment, [part for part in parts if part.component in components])
         entries.append(Entry(series.name_at(moment), sum(map(_size, chosen)), label))
     return entries
 
