@@ -63,11 +63,11 @@ class Authority:
     def accounts(self) -> int:
         return (self.folder / "pebble.log").read_text().count("accounts in memory")
 
-    def fetch(self, host: str, gateway: str) -> str:
-        """The page of a host name, for a client that trusts only this authority."""
+    def fetch(self, host: str, gateway: str, path: str = "/") -> str:
+        """A page of a host name, for a client that trusts only this authority."""
         connection = HTTPConnection(host)
         connection.sock = self._connect(host, gateway)
-        return _ask(connection, "GET", "/")
+        return _ask(connection, "GET", path)
 
     def serial(self, host: str, gateway: str) -> str:
         """That of the certificate which a gateway presents; empty unless it is valid and from this authority."""

@@ -92,8 +92,9 @@ class Site:
         return set(map(int, self.database().ask("select number from ledger").split()))
 
     def page(self) -> str:
+        """Not `index.html`, which the tests' nginx writes at each start."""
         with suppress(OSError, HTTPException):
-            return self.authority.fetch(HOST, self.address).strip()
+            return self.authority.fetch(HOST, self.address, "/page.html").strip()
         return ""
 
     def backups(self) -> list[dict[str, Any]]:
@@ -143,7 +144,7 @@ def ledger(site: Site) -> Iterator[Ledger]:
     lab = site.home("laptop")
     print(lab.run("up", site.write_document(lab), "--yes"))
     site.password = (lab.home / "keys/site/secrets/sql/postgresql/POSTGRES_PASSWORD").read_text()
-    site.shell(f"cd {PAGES} && echo first > index.html")
+    site.shell(f"cd {PAGES} && echo first > page.html")
     shutil.rmtree(lab.home)
     with site.database() as writing:
         yield writing
@@ -207,7 +208,7 @@ def test_a_dropped_table_comes_back_with_its_volume_alone(site: Site, ledger: Le
     site.database().ask("create table invoices as select generate_series(1, 1000) as number")
     backup, lab = site.next_backup("with the table"), site.home("desktop")
     site.database().ask("drop table invoices")
-    site.shell(f"cd {PAGES} && echo second > index.html")
+    site.shell(f"cd {PAGES} && echo second > page.html")
     web = site.shell("crictl ps --quiet --name site")
 
     lab.run("import", FOLDER, *site.passphrase)
