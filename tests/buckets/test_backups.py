@@ -132,12 +132,12 @@ def test_a_lost_server_comes_back_from_the_bucket(server: Server, tmp_path: Path
     gondolier(administrator, "status lab --check")
 
 
-def test_a_server_that_has_only_a_draft_restores_after_a_deployment(server: Server, tmp_path: Path) -> None:
+def test_a_server_that_has_only_a_draft_restores_onto_a_document(server: Server, tmp_path: Path) -> None:
     """So does one that comes back from a backup of the time before the first deployment."""
     administrator, restore = server.user("fay"), f"restore {URL}/by-hand/lab.backup --yes"
     (file := tmp_path / "lab.yaml").write_text(DOCUMENT)
     gondolier(administrator, "destroy lab --yes")
     gondolier(administrator, f"apply {file}")
-    assert "deploy its document first" in gondolier(administrator, restore, 4)
-    for command in ("deploy lab", restore, "status lab --check"):
+    assert "`--document`" in gondolier(administrator, restore, 4)
+    for command in (f"{restore} --document {file}", "status lab --check"):
         gondolier(administrator, command)
