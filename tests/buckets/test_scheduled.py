@@ -111,7 +111,7 @@ def test_status_has_the_age_of_each_volume_or_says_that_its_machine_is_silent(si
     site.run("simulator inject connection-refused lab/box")
     silent, shown = data(), site.run("status lab")
     site.run("simulator clear --all")
-    assert {name for name, each in silent.items() if each["may_be_newer"]} == {"box/files", "box/box:/srv/uploads"}
+    assert {name for name, each in silent.items() if each["may_be_newer"]} == {"box/files", "box//srv/uploads"}
     assert "in no backup" not in shown
 
 
