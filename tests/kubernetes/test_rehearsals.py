@@ -222,10 +222,11 @@ def test_a_pod_of_a_chart_gets_its_part_of_the_copy(site: Site) -> None:
 
 
 def test_a_copy_is_cut_off_and_ends_with_the_command(site: Site, held: Path) -> None:
-    knock = f"nc -w 2 {MACHINE} 22 </dev/null && echo reached; find /var/run/secrets -name token -follow; true"
+    knock = f"nc -w 2 {MACHINE} 22 </dev/null && echo reached; find /var/run/secrets -follow -name token -type f; true"
     enter = f"nsenter -a -t $(pgrep -f '{{}}') /bin/sh -c '{knock}'"
     with site.waiting_copy(held) as command:
-        assert set(site.shell(enter.format("^httpd -f -p 8080")).split()) >= {"reached"}
+        live = {word.rpartition("/")[2] for word in site.shell(enter.format("^httpd -f -p 8080")).split()}
+        assert live >= {"reached", *["token"] * site.is_cluster}
         assert site.shell(enter.format(WAITING)) == ""
         assert site.shell(f"cat /proc/$(pgrep -f '{WAITING}')/oom_score_adj") == "1000"
         assert site.shell(REMAINS)
@@ -249,11 +250,11 @@ def test_a_silent_connection_leaves_nothing(site: Site, held: Path) -> None:
 def test_no_copy_is_made_without_room(site: Site) -> None:
     """The volume's parent becomes a small disk, with the live volume mounted in it."""
     backup, parent = site.backup("large"), site.directory("postgresql").rpartition("/")[0]
-    keep = f"mkdir -p /mnt/live && mount --bind {parent} /mnt/live && mount -t tmpfs -o size=32m small {parent}"
+    keep = f"mkdir -p /mnt/live && mount --bind --make-private {parent} /mnt/live"
     show = (
         f"for each in /mnt/live/*; do mkdir {parent}/${{each##*/}} && mount --bind $each {parent}/${{each##*/}}; done"
     )
-    site.shell(f"{keep} && {show}")
+    site.shell(f"{keep} && mount -t tmpfs -o size=32m small {parent} && {show}")
     try:
         results = site.rehearse(backup, code=1)
     finally:

@@ -139,7 +139,8 @@ class Scene:
         except Obstacle as obstacle:
             raise Obstacle(f"a copy cannot be given {source}: {obstacle}") from None
         if self._is_secret(source):
-            for path in [path for path in view.rglob("*") if path.is_file() and not path.is_symlink()]:
+            # Not even root may follow another user's link in this sticky directory (`fs.protected_symlinks`).
+            for path in [path for path in view.rglob("*") if not path.is_symlink() and path.is_file()]:
                 if not self._admit(path):
                     path.unlink()
         return view
