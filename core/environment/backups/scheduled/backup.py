@@ -46,11 +46,12 @@ def volume_of(part: Part, saved: SavedVolume) -> Volume:
 def label_of(series: Series, declared: Environment, moment: int, parts: Sequence[Part]) -> Label:
     """The label of the backup of a time, from all parts of its components."""
     chosen = backup_at(parts, moment)
-    clusters, volumes = sorted(part.component for part in chosen if part.etcd), sum(len(it.volumes) for it in chosen)
+    clusters = tuple(sorted(part.component for part in chosen if part.etcd))
+    volumes = sum(len(part.volumes) for part in chosen)
     current = [part for part in parts if part.time == moment]
     unsaved = tuple(sorted(_unsaved(chosen, current)))
     omitted = unsaved if unsaved or _list_all_data(declared, current) else None
-    return Label(series.environment, series.identity, moment, tuple(clusters), volumes, omitted)
+    return Label(series.environment, series.identity, moment, clusters, volumes, omitted)
 
 
 def _list_all_data(declared: Environment, current: Sequence[Part]) -> bool:
