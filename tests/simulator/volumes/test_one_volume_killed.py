@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import random
 from collections.abc import Callable, Sequence
 from pathlib import Path
@@ -46,7 +45,7 @@ async def _survives(lab: CrashLab, user: str, choose: Callable[[Turns], Sequence
             assert await lab.begin(action) == 0
             assert await shell(lab, user) == wanted
         else:
-            await asyncio.to_thread(run, lab.home, "deploy", "lab")
+            assert await lab.begin("deploy") == 0
             assert await shell(lab, user) in (present, wanted)
         assert await shell(lab, sharer, "echo $PASSWORD") == (await shell(lab, user))[1:]
         assert await lab.plan() == []
