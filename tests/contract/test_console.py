@@ -12,7 +12,6 @@ import pytest
 from core.api.backend import ConsoleApi
 from core.api.home.events import Event, RunFinished, RunStarted, StageStarted, StepFinished, StepReported
 from core.api.operations import JournalQuery
-from core.api.status import LIVE_RUN
 from core.support.errors import NotFound, Refusal
 from tests.contract.calls import ALPHA, PODS
 from tests.simulator.lab import PATIENCE
@@ -94,7 +93,9 @@ async def test_the_events_of_a_run_start_with_the_run_and_announce_its_steps(bac
     async with asyncio.timeout(PATIENCE):
         # The run is recorded a moment before it can be followed, so the console asks again, too.
         while not (events := [event async for event in backend.runs.events("lab")]):
-            assert (await backend.environments.get("lab")).status in LIVE_RUN
+            # A run without changes is short: a slow follower finds it ended, and needs another one.
+            if (await backend.runs.list("lab"))[0].state == "succeeded":
+                await backend.runs.deploy("lab")
     started, finished, newest = events[0], events[-1], (await backend.runs.list("lab"))[0]
     assert isinstance(started, RunStarted) and isinstance(finished, RunFinished)
     assert (started.deployment, started.owner, started.action) == (newest.number, newest.owner, newest.action)
