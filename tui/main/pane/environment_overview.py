@@ -83,7 +83,7 @@ def _upkeep_rows(line: TreeLine, readings: Readings, hints: Hints, now: float) -
         return
     if environment.draft and not line.branch.running:
         yield Row("draft", "has changes that are not deployed", hint=hints.action("draft", "Show them"))
-    # The machines' backup by hands are in no journal; their condition has the last one.
+    # The machines' scheduled backups are in no journal; their condition has the last one.
     is_scheduled = any(condition.type == BACKUPS_ON_SCHEDULE for condition in environment.conditions)
     yield Row(
         "backup by hand" if is_scheduled else "last backup",
