@@ -87,9 +87,7 @@ def stray_learners_step(context: ClusterContext, names: Sequence[str]) -> Step:
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         voter = await context.voter()
-        for member in stray_learners(context, await list_members(voter), names):
-            await _change_membership(voter, f"member remove {member.id}", report)
-            report(f"etcd: removed learner {member.name or member.peer}")
+        await _remove_learners(voter, stray_learners(context, await list_members(voter), names), report)
 
     return context.step(Phase.STRAY_LEARNERS, "remove stray etcd learners", probe, apply, deadline=120)
 
@@ -99,6 +97,12 @@ def stray_learners(context: ClusterContext, members: Sequence[Member], names: Se
     nodes = [node for node in context.blueprint.layout.nodes if node.name in names]
     peers = {peer_url(context.blueprint, node) for node in nodes if node.name in context.blueprint.addresses}
     return [member for member in members if member.learner and member.peer not in peers]
+
+
+async def _remove_learners(voter: Connection, learners: Sequence[Member], report: Report) -> None:
+    for member in learners:
+        await _change_membership(voter, f"member remove {member.id}", report)
+        report(f"etcd: removed learner {member.name or member.peer}")
 
 
 async def _new_machine_changes(context: ClusterContext, node: Node) -> Sequence[Change]:
@@ -221,6 +225,8 @@ async def _ensure_member(
         await _change_membership(voter, f"member update {own_member.id} --peer-urls={peer}", report)
     if own_member is None:
         _refuse_unsafe(members, "join", node)
+        # etcd takes one learner (`--max-learners`). Another one is from an interrupted join, and joins again later.
+        await _remove_learners(voter, [member for member in members if member.learner], report)
         if has_old_data:
             await _set_aside(connection, report)
         voters = sum(not member.learner for member in members)

@@ -63,6 +63,21 @@ async def test_an_unwanted_learner_is_removed(lab: AdminLab) -> None:
     assert any("etcd: removed learner" in text for text in lab.report.texts)
 
 
+@pytest.mark.parametrize("interrupted", ["kube-2", "kube-3"])
+async def test_an_interrupted_join_does_not_block_one_that_comes_before_it(lab: AdminLab, interrupted: str) -> None:
+    for name in ("kube-3", "kube-2"):
+        await lab.ctl(f"member remove {(await lab.members())[name].id}")
+        await (await lab.link(name)).run("systemctl stop etcd.service; rm -rf /var/lib/etcd/data")
+    await lab.add_learner(interrupted)
+    outcome = await lab.deploy()
+    assert outcome.good, outcome.message
+    assert {name for name, member in (await lab.members()).items() if not member.learner} == {
+        "kube-1",
+        "kube-2",
+        "kube-3",
+    }
+
+
 async def test_the_plan_names_the_member_that_is_down(lab: AdminLab) -> None:
     await lab.inject("etcd-member-down", "kube-2")
     waiting = [change["subject"] for step in await lab.plan() for change in step["changes"]]
