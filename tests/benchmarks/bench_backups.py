@@ -1,6 +1,6 @@
 """Scheduled backups beside restic alone, in 2 GB: `python -m tests.benchmarks.bench_backups [SCALE] [PART…]`, as root.
 
-The parts are `files`, `regions` and `database`. At the scale 1, they need 16 GB of disk and ten minutes.
+The parts are `files`, `regions` and `database`. At the scale 1, they need 16 GB of disk and five to ten minutes.
 """
 
 from __future__ import annotations
