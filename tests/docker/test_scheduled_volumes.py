@@ -85,10 +85,10 @@ def test_a_service_that_is_killed_during_the_freeze_leaves_the_writer_running(ho
 
 def test_both_volumes_are_of_one_moment(host: Lab) -> None:
     host.run("backup", NAME)
-    restic, sizes = Restic(decode_settings(shell(host, f"cat {SETTINGS}")).repository), {}
+    restic, sizes = Restic(decode_settings(shell(host, f"cat {SETTINGS}")).repository), dict[str, int]()
     for volume in (part := restic.parts()[-1]).volumes:
         with restic.open_archive(part, volume) as content, tarfile.open(fileobj=content, mode="r|") as archive:
-            sizes |= {volume.name: entry.size for entry in archive if entry.name == "./rows"}
+            (sizes[volume.name],) = [entry.size for entry in archive if entry.name == "./rows"]
     log, tables = sizes["log"], sizes["tables"]
     assert tables > 0
     assert log - tables in (0, len("row\n"))
