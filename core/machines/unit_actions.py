@@ -26,6 +26,14 @@ _UNIT_FOLDERS = ("file /etc/systemd/", "file /usr/lib/systemd/", "file /lib/syst
 Blocks = list[dict[str, str]]
 
 
+def start_command(unit: str) -> str:
+    """A shell command that starts a unit, however often it was started in the last seconds.
+
+    Starts by hand count for systemd's limit, too, until `reset-failed` (systemd.unit(5), `StartLimitBurst`).
+    """
+    return f"systemctl is-active --quiet {unit} || systemctl reset-failed {unit} 2>/dev/null; systemctl start {unit}"
+
+
 async def stop_units(connection: Connection, changes: Sequence[Change], report: Report) -> None:
     """Stop the units that should not run.
 

@@ -15,6 +15,7 @@ from core.machines.bundle.archive import Bundle, image_member
 from core.machines.settings.record import parse_record
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.errors import command_error
+from core.machines.unit_actions import start_command
 from core.model.machine_settings import CONTAINERD
 from core.model.phases import Phase
 
@@ -64,7 +65,7 @@ class _ImageLoader:
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         connection = await self.context.connect(self.node)
-        await connection.run("systemctl start containerd.service")
+        await connection.run(start_command("containerd.service"))
         missing, unused = await self._compare()
         for namespace, image in missing:
             await self._load(connection, namespace, image)

@@ -38,6 +38,7 @@ from core.machines.apply_state import apply_state
 from core.machines.facts import gather
 from core.machines.ssh.connection import Connection
 from core.machines.state import DesiredState
+from core.machines.unit_actions import start_command
 from core.model.phases import Phase
 from core.support.backoff import Backoff
 from core.support.errors import Refusal, Trouble, Unknown, Unreachable
@@ -108,7 +109,7 @@ def _kubelets_step(context: ClusterContext) -> Step:
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         nonlocal started
-        await _run_on_all(context, "systemctl start kubelet.service")
+        await _run_on_all(context, start_command("kubelet.service"))
         started = True
 
     return context.step(Phase.START_KUBELETS, "start the kubelets", probe, apply)

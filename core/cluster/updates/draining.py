@@ -18,6 +18,7 @@ from core.kube.operations.drain import NodePods, check_losses, drain, evict_pods
 from core.kube.rows import PodRow, PodSpec, Selector
 from core.kube.rows.common import Metadata, Part
 from core.kube.rows.status_text import is_true
+from core.machines.unit_actions import start_command
 from core.model.phases import Trait
 from core.support.errors import Refusal
 
@@ -120,7 +121,7 @@ async def _start_kubelet(context: ClusterContext, node: Node, report: Report) ->
     connection = await context.connect(node)
     if (await connection.run("systemctl is-active kubelet.service", check=False)).status:
         # A failure is only a warning, as a forced drain does without the kubelet.
-        failed = (await connection.run("systemctl start kubelet.service", check=False)).status
+        failed = (await connection.run(start_command("kubelet.service"), check=False)).status
         outcome = "does not start" if failed else "was started"
         report(f"the drain needs the stopped kubelet of {node.name}, which {outcome}", "warning")
 

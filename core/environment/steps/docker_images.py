@@ -23,6 +23,7 @@ from core.machines.bundle.archive import image_member
 from core.machines.facts import gather
 from core.machines.ssh.connection import Connection
 from core.machines.state import DesiredState, Directory, File
+from core.machines.unit_actions import start_command
 from core.model.checks.addons import enabled_addons
 from core.model.phases import Phase
 from core.model.schema.image_names import HUB, full_name, in_mirror
@@ -92,7 +93,7 @@ class _NodeImages:
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         connection = await self.context.connect(self.node)
-        await connection.run("systemctl start docker.service")
+        await connection.run(start_command("docker.service"))
         missing, unused = await self._compare()
         async with open_engine(connection) as engine:
             for image in missing:

@@ -12,6 +12,7 @@ from core.machines.facts import gather, gather_host
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.errors import last_lines
 from core.machines.state import DesiredState, Unit
+from core.machines.unit_actions import start_command
 from core.support.errors import Trouble
 from core.workloads.docker import labels
 from core.workloads.docker.engine import Engine, open_engine
@@ -52,7 +53,7 @@ async def _wake_engine(connection: Connection) -> bool:
     if not host.hosts:
         # A deployment that failed early may not have installed the relay.
         return unit.active == "active" and (connection.access.user == "root" or _RELAY in facts.packages)
-    started = await connection.run(f"systemctl start {_UNIT}", check=False, timeout=120)
+    started = await connection.run(start_command(_UNIT), check=False, timeout=120)
     if started.status:
         what = f"its containers cannot be removed, because Docker does not start: {last_lines(started.stderr, 2)}"
         raise Trouble(what, where=connection.name, fix="see `journalctl -u docker` there, then try again")

@@ -120,11 +120,13 @@ def watched_journal(watch: Watch) -> type[Journal]:
     return Watched
 
 
-class _Silent:
-    """Nobody reads what the run reports."""
+class _ErrorPrinter:
+    """Prints only errors, which the report of a failed test then shows."""
 
     def line(self, component: str, machine: str, level: str, text: str) -> None:
-        """Say nothing."""
+        """Print an error."""
+        if level == "error":
+            print(text, flush=True)
 
     def end(self, state: str, message: str, *, simulated: bool = False) -> None:
         """Say nothing."""
@@ -132,16 +134,16 @@ class _Silent:
 
 async def _run(home: Path, environment: str, action: str) -> bool:
     with Store(home) as store:
-        backend, silent = Backend(store), cast(Printer, _Silent())
+        backend, printer = Backend(store), cast(Printer, _ErrorPrinter())
         if action == "deploy":
-            return (await backend.foreground.deploy(environment, silent)).good
+            return (await backend.foreground.deploy(environment, printer)).good
         if action == "restore":
-            return await _restore(backend, environment, silent)
+            return await _restore(backend, environment, printer)
         if action.startswith("--volume "):
-            return await _restore_volume(backend, VolumeChoice(*action.split()[1:]), silent)
+            return await _restore_volume(backend, VolumeChoice(*action.split()[1:]), printer)
         machine, _, name = action.rpartition("/")
         place = f"alpha/{machine}" if machine else "alpha"
-        return (await backend.foreground.act(environment, place, name, silent)).good
+        return (await backend.foreground.act(environment, place, name, printer)).good
 
 
 async def _restore(backend: Backend, environment: str, printer: Printer) -> bool:

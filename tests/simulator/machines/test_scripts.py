@@ -22,6 +22,7 @@ from core.environment.visits import asking, firewall, pod_network
 from core.machines import host_paths, kernel, vitals
 from core.machines.scripts import script
 from core.machines.ssh.connection import _STREAM, Connection
+from core.machines.unit_actions import start_command
 from core.simulator.machine.machine import Machine
 from core.simulator.machine.packages import AVAILABLE_PACKAGES
 from core.simulator.shell.interpreter import UNKNOWN
@@ -65,7 +66,7 @@ COMMANDS = {
     "kube-proxy's rules": ("kube-proxy --cleanup", ""),
     "pull": (f"{prefetch._PULL} quay.io/calico/node:v3.31.7".removeprefix("/usr/local/bin/"), ""),
     "engine": ("systemctl start docker.service; systemctl is-active --quiet docker.service", ""),
-    "start": ("systemctl is-active kubelet.service; systemctl start kubelet.service", ""),
+    "start": (start_command("kubelet.service"), ""),
     "stop": ("systemctl stop kubelet.service", ""),
     "restart": ("systemctl restart kubelet.service calico-node.service", ""),
     "set aside": (f"systemctl stop etcd.service; mv {etcd.DATA} {etcd.DATA}.removed-$(date +%s)", ""),

@@ -25,6 +25,7 @@ from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
 from core.machines.directory_trees import require_unmounted
 from core.machines.ssh.connection import Connection
+from core.machines.unit_actions import start_command
 from core.model.phases import Phase
 from core.model.ports.connections import Unit
 from core.support.errors import Transient
@@ -78,7 +79,7 @@ class Pause:
                 await stop_pods(connection, mounted, report)
             yield
         finally:
-            await connection.run(f"systemctl start {KUBELET}")
+            await connection.run(start_command(KUBELET))
 
     async def _withdraw(self, connection: Connection, volume: Volume, report: Report) -> bool:
         """Returns whether that has ended all of the volume's users."""
