@@ -34,6 +34,11 @@ def start_command(unit: str) -> str:
     return f"systemctl is-active --quiet {unit} || systemctl reset-failed {unit} 2>/dev/null; systemctl start {unit}"
 
 
+def restart_command(*units: str) -> str:
+    """A shell command that restarts units, however often they were started in the last seconds."""
+    return f"systemctl reset-failed {' '.join(units)} 2>/dev/null; systemctl restart {' '.join(units)}"
+
+
 async def stop_units(connection: Connection, changes: Sequence[Change], report: Report) -> None:
     """Stop the units that should not run.
 

@@ -11,6 +11,7 @@ from core.cluster.spec.layout import Node
 from core.engine.step import Change, Report
 from core.kube.client import paths
 from core.kube.rows import AnyRow
+from core.machines.unit_actions import restart_command
 
 REGISTRATION_TIMEOUT = 15.0
 """Seconds in which a freshly started kubelet registers: it retries at least every 7 s (kubelet_node_status.go)."""
@@ -54,7 +55,7 @@ class KubeletRestarter:
         if (await connection.run(f"systemctl is-active {_KUBELET}", check=False)).status:
             return False
         running = [_KUBELET, *await network_of(self._context.blueprint).before_registration(connection)]
-        await connection.run(f"systemctl restart {' '.join(running)}")
+        await connection.run(restart_command(*running))
         name = self._node.name
         self._report(f"{name}: restarted {', '.join(running)}, because the node was missing in Kubernetes")
         return True

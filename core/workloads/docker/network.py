@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from core.engine.step import Change, Report
+from core.machines.unit_actions import restart_command
 from core.support.errors import Refusal
 from core.workloads.docker import labels
 from core.workloads.docker.context import DockerHostContext
@@ -86,7 +87,7 @@ class NetworkStep:
         """
         for container in await engine.containers(self._context.owner):
             await engine.stop(container.id, container.name)
-        await (await self._context.connect()).run("systemctl restart docker.service", timeout=120)
+        await (await self._context.connect()).run(restart_command("docker.service"), timeout=120)
         report(f"Docker's default bridge now has subnet {self._context.host.bridge_cidr}")
 
     def _check_owner(self, network: Mapping[str, Any], *, needs_replacement: bool) -> None:

@@ -22,7 +22,7 @@ from core.environment.visits import asking, firewall, pod_network
 from core.machines import host_paths, kernel, vitals
 from core.machines.scripts import script
 from core.machines.ssh.connection import _STREAM, Connection
-from core.machines.unit_actions import start_command
+from core.machines.unit_actions import restart_command, start_command
 from core.simulator.machine.machine import Machine
 from core.simulator.machine.packages import AVAILABLE_PACKAGES
 from core.simulator.shell.interpreter import UNKNOWN
@@ -68,7 +68,7 @@ COMMANDS = {
     "engine": ("systemctl start docker.service; systemctl is-active --quiet docker.service", ""),
     "start": (start_command("kubelet.service"), ""),
     "stop": ("systemctl stop kubelet.service", ""),
-    "restart": ("systemctl restart kubelet.service calico-node.service", ""),
+    "restart": (restart_command("kubelet.service", "calico-node.service"), ""),
     "set aside": (f"systemctl stop etcd.service; mv {etcd.DATA} {etcd.DATA}.removed-$(date +%s)", ""),
     "own API server": (steps._OWN_READYZ.removeprefix("/usr/local/bin/"), ""),
     "last words": ("journalctl -u etcd.service -n 10 --no-pager -o cat", ""),
