@@ -20,6 +20,7 @@ from core.model.catalogue.earlier_versions import (
 from core.model.document import DocumentError, dump, parse
 from core.model.environment import Environment
 from core.model.ports.connections import ApplicationHost, Unit, application_hosts, deployment_unit
+from core.model.schema.pod import KubernetesPod
 from core.store.documents import parse_stored
 from core.store.store import Store
 from core.support.errors import Refusal
@@ -36,7 +37,11 @@ def rolled_back(store: Store, deployed: Environment, place: str, action: str) ->
         Refusal: there is no earlier version, or it does not fit the rest of the document.
     """
     component, _, application = place.partition("/")
-    units = [unit for unit in _units(application_hosts(deployed)[component]) if application in ("", unit[1])]
+    units = [
+        unit
+        for unit in _units(application_hosts(deployed)[component])
+        if "" in (application, unit[1]) or application == unit[1]
+    ]
     histories = [_History(VersionRecord(store, deployed.name, unit), deployed, action == ROLLBACK) for unit in units]
     if not (targets := _unfinished(histories) or _changed_last(histories)):
         fix = f"`gondolier rollback {deployed.name}/{place} --list` shows those that are recorded"
@@ -156,6 +161,18 @@ class _History:
     def _differs(self, version: Version) -> bool:
         document, unit = _document_of(self.record, version), self.record.unit
         return bool(applications_of(document, unit)) and not is_same_version(self.deployed, document, unit)
+
+
+def refuse_failed_version(store: Store, environment: str, host: ApplicationHost, application: str) -> None:
+    """Raises `Refusal` if recreating from the document would replace a running image by one that has failed."""
+    is_from_document = not isinstance(host, KubernetesPod) or host.effective_workload == "Pod"
+    if not is_from_document or store.environments.require(environment).status != "deploy failure":
+        return
+    for declared in (each for each in host.applications if application in ("", each.name)):
+        current = VersionRecord(store, environment, deployment_unit(host, declared)).current
+        if current and current.images.get(declared.name, declared.image) != declared.image:
+            what = f"the document has {declared.image}, whose deployment has failed"
+            raise Refusal(what, where=host.name, fix=f"first `gondolier rollback {environment}/{host.name}`, or deploy")
 
 
 def deployed_versions(store: Store, environment: str, host: ApplicationHost) -> list[DeployedVersion]:

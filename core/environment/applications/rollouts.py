@@ -20,7 +20,7 @@ def rollouts_of(context: EnvironmentContext) -> Rollouts | None:
         watch_seconds=partial(_watch_seconds, context),
         connect=context.connections.get,
         answers=lambda machine: machine in context.facts,
-        taking_data_back=[unit for unit, target in context.rolling_back.items() if target.takes_data],
+        rolling_back=context.rolling_back,
     )
 
 

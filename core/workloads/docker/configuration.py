@@ -170,7 +170,9 @@ def _port_to_await(application: Application) -> int | None:
 def beside(body: Configuration, address: str) -> Configuration:
     """The body of a second container of an application, which no client finds: without ports, at another address."""
     network = {"EndpointsConfig": {labels.NETWORK: {"IPAMConfig": {"IPv4Address": address}}}}
-    return body | {"HostConfig": body["HostConfig"] | {"PortBindings": {}}, "NetworkingConfig": network}
+    host_config = body["HostConfig"] | {"PortBindings": {}}
+    # The network's DNS also answers for a host name (`buildEndpointDNSNames` in moby's container_operations.go).
+    return body | {"Hostname": "", "HostConfig": host_config, "NetworkingConfig": network}
 
 
 def _host_configuration(application: Application, placement: Placement, cgroup_parent: str) -> Configuration:

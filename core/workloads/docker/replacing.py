@@ -15,6 +15,7 @@ from ipaddress import IPv4Network
 from typing import Any
 
 from core.engine.step import Change, Report, Step
+from core.model.phases import Phase
 from core.model.schema.container import Application, HostPathVolume
 from core.store.vault import mask_secrets
 from core.support.deadlines import Deadline
@@ -36,7 +37,7 @@ _POLL_INTERVAL = 0.25
 
 
 def with_replacement(context: DockerHostContext, application: Application, step: Step, timeout: float) -> Step:
-    """A container's step, changed so that a new version is watched, and the previous one comes back if it fails."""
+    """A container's step, or that of its jobs, changed so that the previous version comes back if a new one fails."""
     if (rollouts := context.rollouts) is None:
         return step
     seconds = rollouts.watch_seconds(application)
@@ -52,7 +53,7 @@ def with_replacement(context: DockerHostContext, application: Application, step:
         await step.apply(changes, report)
 
     replacing = Replacing(context.exists, replacement, containers().desired, containers().any_aside)
-    return replacing.step(replace(step, apply=apply))
+    return replacing.jobs_step(step) if step.phase is Phase.VERSION_JOBS else replacing.step(replace(step, apply=apply))
 
 
 class Containers:

@@ -47,7 +47,7 @@ def _application_steps(context: DockerHostContext, application: Application, tim
     return [
         step(Phase.CONTAINER_IMAGE, f"image of {name}", ImageStep(context, application), 1800.0),
         *([start_step(hooks, machine)] if hooks else []),
-        *([jobs] if application.jobs else []),
+        *([with_replacement(context, application, jobs, timeout)] if application.jobs else []),
         with_replacement(context, application, step(Phase.CONTAINER, f"container {name}", container, 180.0), timeout),
         step(Phase.APPLICATION_READY, f"{name} is ready", ReadyStep(context, application, timeout), timeout + 30.0),
         # This step warns about scopes, because the endpoints change with every scope and the container does not.

@@ -17,7 +17,7 @@ from core.support.deadlines import awaiting_turn
 from core.support.errors import Transient, Trouble
 from core.workloads.versions.data import Data, moment
 from core.workloads.versions.instances import Installed, Instances
-from core.workloads.versions.records import Copy, Trial, VersionRecord
+from core.workloads.versions.records import Copy, Target, Trial, VersionRecord
 from core.workloads.versions.watch import BadVersion
 
 _NO_FALLBACK = "it stays, as the version before it has never been ready"
@@ -25,14 +25,23 @@ _NO_FALLBACK = "it stays, as the version before it has never been ready"
 
 @dataclass(slots=True)
 class Replacement:
-    """The replacement of one unit's version. In a roll-back that `takes_data_back`, the kept copy is used."""
+    """The replacement of one unit's version. `target` is given in a roll-back."""
 
     instances: Instances
     record: VersionRecord
     data: Data
-    takes_data_back: bool = False
+    target: Target | None = None
     _awaits_previous: bool = False
     _may_have_served: bool = True
+
+    @property
+    def is_roll_back(self) -> bool:
+        """Whether this is a roll-back, or a deployment that finishes one."""
+        return self.target is not None or self.record.returns_to is not None
+
+    @property
+    def takes_data_back(self) -> bool:
+        return self.target is not None and self.target.takes_data
 
     async def data_changes(self, desired: Installed | None) -> list[Change]:
         """For a plan: the copies that are made, and the one that is taken back."""
@@ -93,26 +102,43 @@ class Replacement:
         Raises:
             Trouble: the new version has failed; the message says what runs now, and has the last log lines.
         """
-        async with self.on_trial(desired, report):
-            if trial := self.record.trial:
-                self.record.set_trial(replace(trial, has_started=True))
-            await self.instances.start(report)
-        await self._accept()
-        report(f"{self.instances.title}: the new version has replaced the previous one")
-
-    @asynccontextmanager
-    async def on_trial(self, desired: Installed, report: Report) -> AsyncIterator[None]:
-        """Do what must be done before the new version touches any data; go back if the block raises `BadVersion`."""
         with awaiting_turn():
             try:
                 await self._prepare(desired, report)
-                yield
+                if trial := self.record.trial:
+                    self.record.set_trial(replace(trial, has_started=True))
+                await self.instances.start(report)
             except BadVersion as failure:
-                trial = self.record.trial
-                outcome = _NO_FALLBACK if trial and trial.has_started and not trial.has_fallback else ""
-                lines = [f"{self.instances.title}: {failure.what}; {outcome or await self._go_back(report)}"]
-                what = "\n".join([*lines, *failure.details])
-                raise Trouble(what, where=self.instances.where, fix=failure.fix) from None
+                raise await self._recover(failure, report) from None
+            await self._accept()
+        report(f"{self.instances.title}: the new version has replaced the previous one")
+
+    @asynccontextmanager
+    async def before_jobs(self, desired: Installed, report: Report) -> AsyncIterator[None]:
+        """Around the jobs that precede a version. They have its volumes, so the copy comes first."""
+        self._awaits_previous = await self.instances.serves()
+        try:
+            if any(application.writable_claims for application in self.data.applications):
+                with awaiting_turn():
+                    await self._prepare(desired, report)
+            yield
+        except Transient:
+            raise
+        except Trouble as trouble:
+            with awaiting_turn():
+                if isinstance(trouble, BadVersion):
+                    raise await self._recover(trouble, report) from None
+                report(f"{self.instances.title}: {await self._go_back(report)}", "warning")
+            raise
+
+    async def _recover(self, failure: BadVersion, report: Report) -> Trouble:
+        """Go back if that is of use; returns the error of the run."""
+        trial = self.record.trial
+        outcome = (
+            _NO_FALLBACK if trial and trial.has_started and not trial.has_fallback else await self._go_back(report)
+        )
+        what = "\n".join([f"{self.instances.title}: {failure.what}; {outcome}", *failure.details])
+        return Trouble(what, where=self.instances.where, fix=failure.fix)
 
     async def _prepare(self, desired: Installed, report: Report) -> None:
         await self._finish_taking_back(report)
@@ -196,7 +222,7 @@ class Replacement:
             is_roll_back = bool(self.record.returns_to)
             await self._settle_copy(trial)
             self.record.accept(replace(trial.version, was_watched=True))
-            if is_roll_back:
+            if is_roll_back or trial.copy is not None:
                 self.record.offer_kept_copy()
         await self.instances.forget_previous()
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Collection, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from core.engine.step import Change, Loss, Report, Step
@@ -12,7 +12,7 @@ from core.support.errors import Unknown
 from core.workloads.versions.copies import Connect, Disks
 from core.workloads.versions.data import Data
 from core.workloads.versions.instances import Installed, Instances
-from core.workloads.versions.records import VersionRecord
+from core.workloads.versions.records import Target, VersionRecord
 from core.workloads.versions.replacement import Replacement
 
 
@@ -20,19 +20,24 @@ from core.workloads.versions.replacement import Replacement
 class Rollouts:
     """The `record` of each unit's versions, and for how many seconds an application's new version is watched.
 
-    `connect` leads to a machine that `answers`. The units `taking_data_back` get the copy that is kept for them.
+    `connect` leads to a machine that `answers`. `rolling_back` has the units of this run's roll-back.
     """
 
     record: Callable[[Unit], VersionRecord]
     watch_seconds: Callable[[Application], int]
     connect: Connect
     answers: Callable[[str], bool]
-    taking_data_back: Collection[Unit] = ()
+    rolling_back: Mapping[Unit, Target]
+
+    def attempt(self, unit: Unit) -> str:
+        """What tells this attempt at a version from an earlier one, whose writes were taken back."""
+        trial = self.record(unit).trial
+        return trial.copy.stamp if trial and trial.copy else ""
 
     def replacement(self, unit: Unit, applications: Sequence[Application], instances: Instances) -> Replacement:
         record = self.record(unit)
         data = Data(applications, instances.volumes, Disks(self.connect), record)
-        return Replacement(instances, record, data, unit in self.taking_data_back)
+        return Replacement(instances, record, data, self.rolling_back.get(unit))
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,6 +72,22 @@ class Replacing:
 
         losses = self._losses if self.replacement().takes_data_back else step.losses
         return replace(step, probe=probe, apply=apply, advice=advice, losses=losses)
+
+    def jobs_step(self, step: Step) -> Step:
+        """The step of the jobs that precede a version. Those of an earlier version have run in its time."""
+
+        async def probe() -> Sequence[Change]:
+            return () if self.replacement().is_roll_back else await step.probe()
+
+        async def apply(changes: Sequence[Change], report: Report) -> None:
+            replacement, desired = self.replacement(), await self.desired(True)
+            if desired is None or not await replacement.is_needed(desired):
+                await step.apply(changes, report)
+                return
+            async with replacement.before_jobs(desired, report):
+                await step.apply(changes, report)
+
+        return replace(step, probe=probe, apply=apply)
 
     async def _with_further(self, changes: Sequence[Change]) -> list[Change]:
         replacement = self.replacement()

@@ -8,6 +8,7 @@ from typing import Any
 
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, Part, document, host, pod, port
+from tests.simulator.applications.job_cases import migration
 from tests.simulator.home import Home
 
 LEDGER = {"/data": {"kind": "claim", "claim": "ledger", "size": "1Gi"}}
@@ -135,6 +136,7 @@ async def test_a_version_that_never_became_ready_goes_back_with_its_data(lab: Ap
 
 async def test_after_a_failed_deployment_only_the_document_goes_back(lab: Applications) -> None:
     before = await lab.uids("db")
+    assert "whose deployment has failed" in await run(lab, "action", "lab/box", "recreate-containers", status=4)
     await run(lab, "rollback", "lab/db", "--yes")
     await run(lab, "rollback", "lab/box", "--yes")
     assert await lab.plan() == []
@@ -166,3 +168,24 @@ async def test_a_claim_can_do_without_a_copy(lab: Applications) -> None:
     await write(lab, "six")
     await run(lab, "rollback", "lab/db", "--yes")
     assert (await state(lab))[0] == ("1", "six")
+
+
+async def test_a_job_comes_after_the_copy_and_runs_again_once_its_writes_were_taken_back(lab: Applications) -> None:
+    await lab.deployed_as(shop("7"))
+    await write(lab, "seven")
+    report = await deploy_and_migrate(lab, shop("8", jobs=[migration("sleep 5; exit 3")]))
+    assert report.count("the previous version goes on serving, with its data") == 2
+    assert await state(lab) == [("7", "seven")] * 2
+    for _ in range(2):
+        report = await deploy_and_migrate(lab, shop("8", jobs=[migration("echo done")], **NEVER_READY))
+        assert report.count("job migrate of server succeeded") == 2
+    assert await state(lab) == [("7", "seven")] * 2
+
+
+async def test_a_roll_back_runs_no_job(lab: Applications) -> None:
+    for tag in ("8", "9"):
+        await lab.deployed_as(shop(tag, jobs=[migration("echo done")]))
+    for component in LOSSES:
+        assert "migrate" not in await run(lab, "rollback", f"lab/{component}", "--yes", "--keep-data")
+    assert await state(lab) == [("8", "seven")] * 2
+    assert await lab.plan() == []

@@ -70,7 +70,8 @@ class HostJobs:
         async with open_runs(await self._context.connect()) as runs:
             live = await self._live(runs, application)
         if live is None:
-            return Versions(declared)
+            rollouts, unit = self._context.rollouts, (self._context.host.name, application.name)
+            return Versions(declared, instance=rollouts.attempt(unit) if rollouts else "")
         return Versions(declared, live["Config"]["Labels"].get(labels.DIGEST, "?"), live["State"]["StartedAt"])
 
     async def start_declared(self, application: Application, launch: Launch) -> str:

@@ -47,7 +47,8 @@ class PodJobs:
     async def versions(self, application: Application, *, generate: bool) -> Versions:
         declared = digest_of(self.declared(generate=generate))
         if (live := await self._live()) is None:
-            return Versions(declared)
+            rollouts = self._context.rollouts
+            return Versions(declared, instance=rollouts.attempt((self._pod.name, "")) if rollouts else "")
         annotations = live["metadata"].get("annotations") or {}
         instance = f"{live['metadata']['uid']}/{annotations.get(_REVISION)}"
         return Versions(declared, annotations.get(DIGEST, "?"), instance)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
 
@@ -34,7 +34,8 @@ def with_replacement(context: WorkloadContext, pod: KubernetesPod, steps: Sequen
         return version_of(Workload(context, pod).desired({}, generate=generate))
 
     replacing = Replacing(context.exists, replacement, desired, PreviousObjects(context, pod.name).exists)
-    changed = dict.fromkeys(_BEFORE_WORKLOAD, partial(_keeping, replacing)) | {Phase.WORKLOAD: replacing.step}
+    changed: dict[Phase, Callable[[Step], Step]] = dict.fromkeys(_BEFORE_WORKLOAD, partial(_keeping, replacing))
+    changed |= {Phase.VERSION_JOBS: replacing.jobs_step, Phase.WORKLOAD: replacing.step}
     return [changed[step.phase](step) if step.phase in changed else step for step in steps]
 
 
