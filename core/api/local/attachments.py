@@ -13,7 +13,6 @@ from pathlib import Path
 
 from core.api.local.images.builders import Output
 from core.api.local.images.reading import UNBUILT, read_image
-from core.model.attachments.images import describe
 from core.model.attachments.paths import Attachment, NamedPath, named_paths
 from core.model.document import DocumentError, parse
 from core.store.home import expand_path
@@ -56,13 +55,7 @@ async def read_attachments(
     for named in named_paths(declared):
         if named.path not in declared.attachments and named.path not in skip:
             unread.setdefault(named.path, named)
-    # Applications with the same source share one build.
-    origins = {
-        path: ("image", describe(named.source)) if named.source else ("path", path) for path, named in unread.items()
-    }
-    distinct = {origins[path]: named for path, named in unread.items()}
-    read = {origin: await _attachment(named, file, build) for origin, named in distinct.items()}
-    return {path: read[origin] for path, origin in origins.items()}
+    return {path: await _attachment(named, file, build) for path, named in unread.items()}
 
 
 def unread_paths(text: str, file: Path | None) -> list[str]:

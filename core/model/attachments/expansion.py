@@ -40,7 +40,7 @@ def _with_own_images(component: Component, digests: Mapping[str, str]) -> Compon
     def named(application: Application) -> Application:
         if (source := source_of(application)) is None:
             return application
-        image = own_name(component.name, application.name, digests[key_of(component.name, application.name, source)])
+        image = own_name(component.name, application.name, digests[key_of(source)])
         return _changed(application, {"image": image, "build": None, "load": None})
 
     if not isinstance(component, KubernetesPod | DockerStandaloneHost):

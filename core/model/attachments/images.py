@@ -66,13 +66,8 @@ def source_of(application: Application) -> Source | None:
     )
 
 
-def key_of(component: str, application: str, source: Source) -> str:
-    """The key among a document's `attachments`: another source is read anew, and each application can go back alone."""
-    return f"{component}/{application} {describe(source)}"
-
-
-def describe(source: Source) -> str:
-    """A short text that differs for different sources."""
+def key_of(source: Source) -> str:
+    """The key among a document's `attachments`: another source is read anew, and applications share an equal one."""
     if isinstance(source, str):
         return f"load {source}"
     options = msgspec.json.encode(source.model_dump(exclude={"context"}, exclude_defaults=True), order="sorted")

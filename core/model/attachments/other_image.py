@@ -44,9 +44,9 @@ def with_image(text: str, place: str, field: Field, value: str) -> str:
     """
     _require_valid(field, value)
     declared = parse(text)
+    unread = {key: digest for key, digest in declared.attachments.items() if field != "load" or key != key_of(value)}
+    text = with_digests(text, declared, unread)
     path, component, application = find_application(declared, place)
-    own = key_of(component, application.name, value)
-    text = with_digests(text, declared, {key: digest for key, digest in declared.attachments.items() if key != own})
     others = {name: getattr(application, name) for name in application.model_fields_set - _SOURCES}
     if application.model_fields_set & _SOURCES <= {field}:
         with suppress(Refusal):

@@ -51,10 +51,9 @@ def named_paths(declaration: Declaration) -> Iterator[NamedPath]:
             for position, file in enumerate(group.files):
                 if file.source:
                     yield NamedPath(("components", index, *place, "files", position, "source"), file.source, "file")
-    for field, host, application in declaration.applications():
+    for field, _, application in declaration.applications():
         if source := source_of(application):
-            key = key_of(host.name, application.name, source)
-            yield NamedPath((*field, "build" if application.build else "load"), key, "image", source)
+            yield NamedPath((*field, "build" if application.build else "load"), key_of(source), "image", source)
         for path, described in application.described_files.items():
             if described.source:
                 yield NamedPath((*field, "files", path, "source"), described.source, "file")

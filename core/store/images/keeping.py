@@ -48,7 +48,7 @@ def declared_images(declared: Declaration) -> dict[str, str]:
     images = {}
     for _, component, application in declared.applications():
         source = source_of(application)
-        digest = declared.attachments.get(key_of(component.name, application.name, source), "") if source else ""
+        digest = declared.attachments.get(key_of(source), "") if source else ""
         image = own_name(component.name, application.name, digest) if digest else application.image
         if is_own(image):
             images[f"{component.name}/{application.name}"] = image

@@ -71,12 +71,3 @@ def test_another_kind_of_source_takes_the_place_of_the_former() -> None:
 def test_a_wrong_place_or_image_is_refused(place: str, image: str, cause: str) -> None:
     with pytest.raises(Refusal, match=cause):
         with_image(document("image: a", "image: b"), place, "image", image)
-
-
-async def test_applications_with_one_source_can_have_different_versions(project: Project) -> None:
-    write_version(project.folder / "shop.tar", "one")
-    await project.apply(document("load: shop.tar", "load: shop.tar"))
-    before = images(project)
-    write_version(project.folder / "shop.tar", "two")
-    await project.apply(with_image(project.draft(), "box/a1", "load", "shop.tar"))
-    assert [old == new for old, new in zip(before, images(project), strict=True)] == [True, False]
