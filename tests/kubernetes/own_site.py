@@ -15,7 +15,7 @@ from tests.kubernetes.lab import Lab
 from tests.mirror import store
 
 CHANGE = 20_000
-_DOCKERFILE = "FROM localhost/base\nCOPY large /large\nCOPY version /usr/share/nginx/html/version\n"
+_DOCKERFILE = "FROM localhost/base\nCOPY version /usr/share/nginx/html/version\n"
 
 
 @dataclass(frozen=True)
@@ -29,13 +29,15 @@ class OwnSite:
         return buildah_variables(self.folder / "buildah", "overlay")
 
     def prepare(self, size: int) -> None:
-        """The large layer has `size` bytes, of which compression saves about half, as it does for programs."""
+        """The base image has `size` more bytes, of which compression saves about half, as it does for programs."""
         (self.folder / "site").mkdir(parents=True)
         (self.folder / "site/Dockerfile").write_text(_DOCKERFILE)
-        (self.folder / "site/large").write_text(random.Random(0).randbytes(size // 2).hex())
+        (self.folder / "large").write_text(random.Random(0).randbytes(size // 2).hex())
         # Buildah makes the layout's path the image's name, which the cache's is not fit for.
         (self.folder / "nginx").symlink_to(store.image_layout("nginx"))
-        self.buildah("tag", self.buildah("pull", "-q", "oci:nginx"), "localhost/base")
+        self.buildah("copy", "-q", base := self.buildah("from", "-q", "oci:nginx"), "large", "/large")
+        # The tests' images have no history, without which Buildah adds no layer; squashing writes one.
+        self.buildah("commit", "-q", "--squash", "--rm", base, "localhost/base")
 
     def write(self, version: str) -> None:
         """The page `/version` begins with this word."""
