@@ -24,7 +24,7 @@ _IMPLIED = {"plan": ("view",), "deploy": ("view", "plan"), "approve": ("view",)}
 
 def is_allowed(identity: Identity, action: str, environment: str, target: str = "") -> bool:
     """Whether an action is allowed in the environment, or on its "COMPONENT[/PART]"."""
-    # A roll-back takes along the applications that share a build or a file.
+    # A roll-back takes along the applications that share a file.
     permissions = permissions_in(identity, environment, "" if action in ROLLBACKS else target.partition("/")[0])
     return identity.administrator or any(_allows(permission, action) for permission in permissions)
 

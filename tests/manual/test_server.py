@@ -36,7 +36,7 @@ def test_every_setting_is_named(title: str, model: type[BaseModel]) -> None:
 def test_each_action_is_in_the_row_of_its_role() -> None:
     rows = table_rows(PAGES[PAGE], "Role")
     listed = {action: role.strip("`") for role, actions, _ in rows for action in re.findall(r"`([\w-]+)`", actions)}
-    assert listed | dict.fromkeys(COMPONENT_ACTIONS, "operate") == ACTION_ROLES
+    assert dict.fromkeys(COMPONENT_ACTIONS, "operate") | listed == ACTION_ROLES
 
 
 def test_every_metric_is_named() -> None:

@@ -77,7 +77,7 @@ def _document_of(record: VersionRecord, version: Version) -> Environment:
 
 
 def _joining(history: _History | None, path: str, digest: str, place: str) -> dict[Unit, Target]:
-    """A document has one content for a file or a build, so an application that shares it must go back too."""
+    """A document has one content for a file, so an application that shares it must go back too."""
     if history and (target := history.unfinished() or history.earlier()):
         unit = history.record.unit
         if files_of(_document_of(history.record, target.version), unit).get(path) == digest:

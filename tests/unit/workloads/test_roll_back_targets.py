@@ -89,14 +89,15 @@ def test_a_port_that_was_closed_stays_closed(store: Store) -> None:
     assert (application.image, str(application.ports[0].scope)) == ("aa:1", "internal")
 
 
-def test_applications_of_one_build_go_back_together_or_not_at_all(store: Store) -> None:
-    def built(digest: str, *names: str) -> str:
-        return document(*({"name": name, "build": "shop"} for name in names), attachments={"build shop": digest})
+def test_applications_that_share_a_file_go_back_together_or_not_at_all(store: Store) -> None:
+    def sharing(digest: str, *names: str) -> str:
+        files = {"/etc/shop.ini": {"source": "shop.ini"}}
+        return document(*(app(name, 1, files=files) for name in names), attachments={"shop.ini": digest})
 
-    deploy(store, built(OLD, "web", "worker"), "web", "worker")
-    deploy(store, built(NEW, "web", "worker"), "web", "worker")
+    deploy(store, sharing(OLD, "web", "worker"), "web", "worker")
+    deploy(store, sharing(NEW, "web", "worker"), "web", "worker")
     changed, names = back(store, "box/web")
-    assert (changed.attachments, names) == ({"build shop": OLD}, ["web", "worker"])
-    deploy(store, built(NEW, "web", "worker", "mail"), "mail")
-    with pytest.raises(Refusal, match="`build shop` had other content then"):
+    assert (changed.attachments, names) == ({"shop.ini": OLD}, ["web", "worker"])
+    deploy(store, sharing(NEW, "web", "worker", "mail"), "mail")
+    with pytest.raises(Refusal, match="had other content then"):
         back(store, "box/web")

@@ -17,7 +17,7 @@ from core.workloads.pods.ownership import apply_owned, labels_of
 from core.workloads.pods.publishing import RESOURCES as PUBLISHING
 from core.workloads.pods.rendering import API_VERSIONS
 from core.workloads.pods.secrets_and_files import RESOURCES as SETTINGS
-from core.workloads.tenant import APPLICATION
+from core.workloads.tenant import APPLICATION, SCOPE
 
 PREVIOUS = "gondolier.io/previous-version"
 """The label of these Secrets; its value is the number of parts."""
@@ -27,6 +27,9 @@ _PART_BYTES = 512 * 1024
 
 _COMPANIONS = {kind: ("v1", resource) for kind, resource in SETTINGS.items()} | PUBLISHING
 """The kinds that change before the workload does, and that its replicas or their clients depend on."""
+
+_OF_VERSION = frozenset({APPLICATION, SCOPE})
+"""Each of those objects has one of these labels; the copy itself has neither."""
 
 
 class PreviousObjects:
@@ -73,11 +76,11 @@ class PreviousObjects:
                 report(f"{' '.join(key)} is as it was")
 
     async def _companions(self) -> list[Object]:
-        cluster, selector = await self._context.cluster(), f"{self._context.tenant.selector(self._pod)},{APPLICATION}"
+        cluster, selector = await self._context.cluster(), self._context.tenant.selector(self._pod)
         objects: list[Object] = []
         for kind, (version, resource) in _COMPANIONS.items():
             listed: Sequence[Object] = await cluster.list(self._context.path(version, resource), dict, labels=selector)
-            own = (each for each in listed if self._is_ours(labels_of(each)))
+            own = (each for each in listed if self._is_ours(labels_of(each)) and labels_of(each).keys() & _OF_VERSION)
             objects += [_as_manifest(each | {"apiVersion": version, "kind": kind}) for each in own]
         return objects
 
