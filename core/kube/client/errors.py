@@ -82,6 +82,12 @@ class Status(msgspec.Struct, frozen=True, rename="camel"):
 
 _VERBS = {"GET": "read", "POST": "create", "PUT": "replace", "PATCH": "change", "DELETE": "delete"}
 
+_IMMUTABLE = "field is immutable"
+"""Source: k8s.io/apimachinery, pkg/api/validation, `FieldImmutableErrorMsg`."""
+
+_KEEP = "keep its value, or give the object another name"
+_NEW_JOB = "give each run's Job another name; an application's `jobs` can run before each of its versions"
+
 
 def api_error(code: int, body: bytes, headers: Mapping[str, str], *, method: str, path: str, where: str) -> Trouble:
     """The exception for an answer with this HTTP status; `where` is the name of the cluster."""
@@ -105,9 +111,20 @@ def api_error(code: int, body: bytes, headers: Mapping[str, str], *, method: str
             return Expired(text, where=where)
         case 429:
             return _too_many_requests(text, status, headers, where)
+        case 422 if fields := _immutable_fields(status):
+            is_job = status.details is not None and status.details.kind == "Job"
+            return Refusal(
+                f"{request}: {', '.join(fields)}: {_IMMUTABLE}", where=where, fix=_NEW_JOB if is_job else _KEEP
+            )
     if code >= 500:
         return Busy(text, where=where, after=_retry_after(status, headers))
     return Refusal(text, where=where, fix="the API server rejected the request as invalid")
+
+
+def _immutable_fields(status: Status) -> list[str]:
+    """The rejected fields, if all are immutable ones; the server's message has their whole values."""
+    causes = (status.details.causes if status.details else None) or ()
+    return [cause.field for cause in causes] if all(cause.message.endswith(_IMMUTABLE) for cause in causes) else []
 
 
 def decode_status(body: bytes) -> Status:

@@ -87,6 +87,18 @@ async def test_a_generated_password_is_in_a_secret_named_after_pod_and_applicati
     assert await secret(lab, "db-postgres") == {}
 
 
+async def test_a_manifests_job_with_another_image_is_refused_in_one_line(lab: Applications) -> None:
+    def migration(image: str) -> str:
+        spec = {"template": {"spec": {"restartPolicy": "Never", "containers": [{"name": "job", "image": image}]}}}
+        job = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "migrate"}, "spec": spec}
+        return text({"kind": "KubernetesManifest", "name": "raw", "cluster": "alpha", "manifests": [job]})
+
+    await lab.deployed_as(migration("busybox:1.36"))
+    await lab.backend.documents.apply(migration("busybox:1.37"), "lab.yaml")
+    (trouble,) = [step["trouble"] for step in await lab.plan() if step["trouble"]]
+    assert "jobs/migrate: spec.template: field is immutable – give each run's Job another name" in trouble
+
+
 async def test_a_strangers_secret_of_that_name_stays_and_the_plan_says_so(lab: Applications) -> None:
     theirs = {"metadata": {"name": "old-site", "namespace": "default"}, "stringData": {"THEIRS": "yes"}}
     async with lab.cluster() as cluster:
