@@ -13,7 +13,6 @@ from core.support.deadlines import awaiting_turn
 from core.support.errors import Transient, Trouble, Unknown
 from core.support.redact.objects import hide_arguments
 from core.workloads.jobs.runs import (
-    SAME_REPLACEMENT,
     VERSION,
     AlreadyRunning,
     Launch,
@@ -21,7 +20,6 @@ from core.workloads.jobs.runs import (
     Runner,
     Versions,
     is_due,
-    runs_of,
 )
 
 _LOG_LINES = 20
@@ -43,8 +41,8 @@ def precedes_creation(changes: Sequence[Change]) -> bool:
 class BeforeVersion:
     """Probe and apply of the jobs of a pod's applications, or of one on a Docker host, in the document's order.
 
-    The runs outlive a killed deployment: the next one waits for them, and takes over the result of one that was for
-    the same version.
+    The runs outlive a killed deployment: the next one waits for them, and does not repeat a success for the same
+    version.
     """
 
     runner: Runner
@@ -53,7 +51,8 @@ class BeforeVersion:
     _succeeded: set[tuple[str, str]] = field(default_factory=set)
 
     async def probe(self) -> Sequence[Change]:
-        runs, changes = await self.runner.runs(), []
+        runs = await self.runner.runs()
+        changes = [Change("wait", f"job {run.job} of {run.application}", after=run.name) for run in self._left(runs)]
         for application, job in self._remaining():
             versions = await self._known_versions(application)
             if is_due(Launch.of_job(application, job, VERSION, versions.digest), runs, versions):
@@ -61,15 +60,24 @@ class BeforeVersion:
         return changes
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
-        for application, job in self._remaining():
-            versions = await self.runner.versions(application, generate=True)
-            launch, runs = Launch.of_job(application, job, VERSION, versions.digest), await self.runner.runs()
-            if is_due(launch, runs, versions):
-                run = await _take_over(self.runner, launch, runs, report) or await self._run(
-                    application, launch, report
-                )
-                await self._conclude(application, run, versions, report)
-            self._succeeded.add((application.name, job.name))
+        with awaiting_turn():
+            for run in self._left(await self.runner.runs()):
+                report(f"job {run.job} of {run.application} is still running as {run.name}; waiting for its end")
+                report(f"job {run.job} of {run.application} {(await self.runner.wait(run.name)).outcome}")
+            for application, job in self._remaining():
+                await self._run_if_due(application, job, report)
+
+    async def _run_if_due(self, application: Application, job: Job, report: Report) -> None:
+        versions = await self.runner.versions(application, generate=True)
+        launch = Launch.of_job(application, job, VERSION, versions.digest)
+        if is_due(launch, await self.runner.runs(), versions):
+            await self._conclude(application, await self._run(application, launch, report), versions, report)
+        self._succeeded.add((application.name, job.name))
+
+    def _left(self, runs: Sequence[Run]) -> list[Run]:
+        """The runs that somebody else has started. No version starts beside them, not even the previous one."""
+        jobs = {(application.name, job.name) for application, job in version_jobs(self.applications)}
+        return [run for run in runs if run.state == "running" and (run.application, run.job) in jobs]
 
     def _remaining(self) -> list[tuple[Application, Job]]:
         """An old version that keeps crashing is a new instance each time, which must not repeat a job."""
@@ -88,8 +96,7 @@ class BeforeVersion:
         except AlreadyRunning as running:
             raise Transient(running.what, where=self.where) from None
         report(f"job {launch.job} of {application.name} started as {name}")
-        with awaiting_turn():
-            return await self.runner.wait(name)
+        return await self.runner.wait(name)
 
     async def _conclude(self, application: Application, run: Run, versions: Versions, report: Report) -> None:
         log = self.runner.masked(application, await self.runner.log(run.name, _LOG_LINES))
@@ -99,17 +106,6 @@ class BeforeVersion:
         for line in lines:
             report(f"{run.job}: {line}")
         report(f"job {run.job} of {run.application} succeeded")
-
-
-async def _take_over(runner: Runner, launch: Launch, runs: Sequence[Run], report: Report) -> Run | None:
-    """Wait for a run that somebody else has started, and return it if it is the one that is due."""
-    for run in (run for run in runs_of(launch, runs) if run.state == "running"):
-        report(f"job {run.job} of {run.application} is still running as {run.name}; waiting for its end")
-        with awaiting_turn():
-            ended = await runner.wait(run.name)
-        if ended.is_of(launch, SAME_REPLACEMENT):
-            return ended
-    return None
 
 
 def _change(application: Application, job: Job, versions: Versions) -> Change:

@@ -79,7 +79,7 @@ async def test_a_failing_job_stops_its_version(cli: Home, lab: Applications) -> 
 
 @everywhere
 def test_a_command_still_gets_the_running_version(cli: Home, place: str) -> None:
-    assert cli.run("run", place, "--", "sh", "-c", "echo $VERSION") == "2\n"
+    assert cli.run("run", place, "--", "sh", "-c", "echo $VERSION; cat /etc/shop/motd") == "2\nwelcome to 2\n"
 
 
 def test_the_former_document_needs_no_job_and_is_well(cli: Home) -> None:
@@ -121,6 +121,13 @@ async def test_the_job_of_another_version_waits_for_that_of_a_killed_deployment(
         assert [(run["image"][-1], run["state"]) for run in history[-2:]] == [("5", "succeeded"), ("6", "succeeded")]
         assert all(earlier["ended"] <= later["started"] for earlier, later in pairwise(history))
     assert await served(lab) == {"6"}
+
+
+def test_going_back_to_the_running_version_waits_for_the_job_of_a_killed_deployment(cli: Home) -> None:
+    kill_during_job(cli, shop("7", migration("sleep 6")))
+    deploy(cli, shop("6", migration()))
+    for place in PLACES:
+        assert [(run["image"][-1], run["state"]) for run in runs(cli, place, "migrate")][-1] == ("7", "succeeded")
 
 
 @everywhere

@@ -11,7 +11,7 @@ from contextlib import asynccontextmanager, suppress
 from core.api.terminal import Terminal
 from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
-from core.kube.client.errors import Absent, Conflict
+from core.kube.client.errors import Absent, Conflict, Forbidden
 from core.kube.rows import DIGEST, PodRow
 from core.model.schema.container import MAX_GRACE_PERIOD, Application
 from core.model.schema.pod import KubernetesPod
@@ -125,6 +125,7 @@ class PodJobs:
         schedule = None if launch.is_command else await cluster.get(path)
         if schedule is None or not self._tenant.owned_by(self._pod.name)(labels_of(schedule)):
             return await cluster.create(self._path(), manifest)
+        await _require_status(cluster, path)
         manifest["metadata"]["ownerReferences"] = [_reference(schedule, "CronJob") | {"controller": True}]
         job = await cluster.create(self._path(), manifest)
         try:
@@ -179,6 +180,15 @@ class PodJobs:
 
     def _path(self, name: str = "") -> str:
         return self._context.path(BATCH, "jobs", name)
+
+
+async def _require_status(cluster: Cluster, path: str) -> None:
+    """The role `edit` lacks this permission; the patch changes nothing."""
+    try:
+        await cluster.patch(f"{path}/status", {})
+    except Forbidden as error:
+        what = f"a run by hand could overlap with a scheduled one: {error.what}"
+        raise Refusal(what, where=error.where, fix="ask for the permission to patch cronjobs/status") from None
 
 
 async def _count_as_active(cluster: Cluster, path: str, job: Object) -> None:
