@@ -46,11 +46,11 @@ class PodJobs:
 
     async def versions(self, application: Application, *, generate: bool) -> Versions:
         declared = digest_of(self.declared(generate=generate))
+        attempt = rollouts.attempt((self._pod.name, "")) if (rollouts := self._context.rollouts) else ""
         if (live := await self._live()) is None:
-            rollouts = self._context.rollouts
-            return Versions(declared, instance=rollouts.attempt((self._pod.name, "")) if rollouts else "")
+            return Versions(declared, instance=attempt)
         annotations = live["metadata"].get("annotations") or {}
-        instance = f"{live['metadata']['uid']}/{annotations.get(_REVISION)}"
+        instance = attempt or f"{live['metadata']['uid']}/{annotations.get(_REVISION)}"
         return Versions(declared, annotations.get(DIGEST, "?"), instance)
 
     def declared(self, *, generate: bool) -> Manifest:
