@@ -333,7 +333,7 @@ jobs:
     - &with-jobs {kind: DockerStandaloneHost, name: box, applications: [
         &migrating {name: shop, image: "shop:1", env: {DATABASE: "db:5432", CACHE: {kind: connection, application: cache, port: 80}}, jobs: [
           {name: migrate, command: [migrate], before_version: true}, {name: mail, command: [mail], schedule: "@daily"}]},
-        {name: cache, image: "cache:1", ports: [{port: 80}]},
+        {name: cache, image: "cache:1", ports: [{port: 80}], jobs: [{name: warm, command: [warm], before_version: true}]},
         {name: db, image: "postgres:17", ports: [{port: 5432}], volumes: {/data: {kind: claim, claim: data}}}]}
   components:
     - {kind: KubernetesCluster, name: alpha, version: "1.36", workers: {count: 0}, gateways: {count: 0}}
