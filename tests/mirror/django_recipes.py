@@ -13,8 +13,8 @@ VARIABLES = ("DJANGO_SETTINGS_MODULE=shop.settings", "PYTHONPATH=/srv", "GUNICOR
 
 
 def django(root: Path) -> None:
-    """Django with Gunicorn and psycopg, and the project `shop`."""
-    _system(root, "python3-django", "python3-psycopg", "gunicorn")
+    """Django with Gunicorn and psycopg2, and the project `shop`."""
+    _system(root, "python3-django", "python3-psycopg2", "gunicorn")
     for name in ("settings", "wsgi"):
         put_file(f"django-{name}", root / f"srv/shop/{name}.py")
     (root / "srv/shop/migrations").mkdir()
