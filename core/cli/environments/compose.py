@@ -16,9 +16,6 @@ from core.cli.running import json_option, print_json, run
 
 @click.command()
 @click.argument("compose", metavar="FILE...", nargs=-1, required=True, type=UserPath(exists=True, dir_okay=False))
-@click.option(
-    "--name", "environment", metavar="NAME", default="", help="The environment's name; by default the project's."
-)
 @click.option("--docker", is_flag=True, help="Use a Docker host instead of a cluster.")
 @click.option("--domain", metavar="NAME", help="Serve the web port under this name.")
 @web_option
@@ -32,7 +29,7 @@ def compose(as_json: bool, **options: Any) -> None:
     \b
       gondolier compose compose.yaml > trial.yaml
     """
-    request, findings = ProposalRequest(**options), Findings()
+    request, findings = ProposalRequest("", **options), Findings()
     if request.web and not request.domain:
         raise click.UsageError("--web needs --domain")
     text = run(lambda backend: backend.proposals.propose(request, findings.show), local=True)

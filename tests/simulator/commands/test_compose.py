@@ -117,9 +117,9 @@ def test_without_compose_it_says_what_to_install(home: Home) -> None:
 
 @pytest.mark.parametrize("options", ["", "--docker"])
 def test_the_document_deploys_as_it_is_printed(home: Home, options: str) -> None:
-    Path("trial.yaml").write_text(compose(home, f"compose.yaml --name trial {options}").stdout)
+    Path("trial.yaml").write_text(compose(home, f"compose.yaml {options}").stdout)
     report = home.run("up", "trial.yaml", "--yes")
-    public = [endpoint for endpoint in home.json("endpoints", "trial") if endpoint["scope"] == "public"]
+    public = [endpoint for endpoint in home.json("endpoints", "my-shop") if endpoint["scope"] == "public"]
     assert {endpoint["application"] for endpoint in public} == {"web"}
     assert "c0rrect" not in report
-    assert home.json("plan", "trial") == []
+    assert home.json("plan", "my-shop") == []
