@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import json
 import re
-import xmlrpc.client
+import tempfile
 from dataclasses import dataclass
 
 from tests.kubernetes.probes import curl
 
 _USER, _PASSWORD = "ada", "Open-sesame-4711"
+_POSTS = "?rest_route=/wp/v2/posts"
 
 
 @dataclass(frozen=True)
@@ -27,11 +28,16 @@ class Blog:
         assert "Success!" in self._ask("wp-admin/install.php?step=2", *fields)
 
     def post(self, title: str) -> None:
-        call = xmlrpc.client.dumps((1, _USER, _PASSWORD, {"post_title": title, "post_status": "publish"}), "wp.newPost")
-        xmlrpc.client.loads(self._ask("xmlrpc.php", "-H", "Content-Type: text/xml", "--data-binary", call))
+        """Log in, and publish as its editor does."""
+        with tempfile.NamedTemporaryFile() as jar:
+            self._ask("wp-login.php", "-c", jar.name, "-d", f"log={_USER}&pwd={_PASSWORD}")
+            nonce = self._ask("wp-admin/admin-ajax.php?action=rest-nonce", "-b", jar.name)
+            login = "-b", jar.name, "-H", f"X-WP-Nonce: {nonce}"
+            answer = self._ask(_POSTS, *login, "-d", "status=publish", "--data-urlencode", f"title={title}")
+        assert json.loads(answer)["status"] == "publish"
 
     def titles(self) -> set[str]:
-        return {post["title"]["rendered"] for post in json.loads(self._ask("?rest_route=/wp/v2/posts"))}
+        return {post["title"]["rendered"] for post in json.loads(self._ask(_POSTS))}
 
     def version(self) -> str:
         return str(re.findall(r'content="WordPress ([\d.]+)"', self._ask(""))[0])
