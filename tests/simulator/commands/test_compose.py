@@ -111,6 +111,11 @@ def test_a_bad_file_is_refused_and_nothing_is_written(home: Home, content: str, 
     assert (cause in ended.stderr, ended.stdout, list(home.path.rglob("secrets"))) == (True, "", [])
 
 
+def test_the_only_published_port_gets_the_domain(home: Home) -> None:
+    ports = applications(compose(home, "compose.yaml --domain Shop.Example.org").stdout)["web"]["ports"]
+    assert [port for port in ports if "scope" in port] == [{"port": 80, "scope": "public", "host": "shop.example.org"}]
+
+
 def test_without_compose_it_says_what_to_install(home: Home) -> None:
     assert "install Docker Compose 2" in compose(home, "compose.yaml", 4, PATH="/nowhere").stderr
 
@@ -120,6 +125,6 @@ def test_the_document_deploys_as_it_is_printed(home: Home, options: str) -> None
     Path("trial.yaml").write_text(compose(home, f"compose.yaml {options}").stdout)
     report = home.run("up", "trial.yaml", "--yes")
     public = [endpoint for endpoint in home.json("endpoints", "my-shop") if endpoint["scope"] == "public"]
-    assert {endpoint["application"] for endpoint in public} == {"web"}
+    assert {(endpoint["application"], endpoint["port"]) for endpoint in public} == {("web", 18480)}
     assert "c0rrect" not in report
     assert home.json("plan", "my-shop") == []

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from pathlib import Path
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -12,6 +13,7 @@ from tests.tui.conftest import Open
 from tests.tui.driving import Driven, text_of
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.screens import run_command, wait_for_main_screen
+from tests.unit.compose.converting import converted, needs, port
 from tui.documents.document_screen import DocumentScreen
 from tui.widgets.line_view import LineView
 
@@ -78,6 +80,20 @@ async def test_a_compose_file_alone_is_proposed_with_its_findings(console: Open,
         await answer(driven, "warning: left out: `devices`", "enter")
         await driven.until(lambda: isinstance(driven.app.screen, DocumentScreen))
     assert fake.proposals.requests == [ProposalRequest("lab", compose=("c",))]
+
+
+async def test_the_form_keeps_a_converted_document(
+    console: Open, fake: FakeBackend, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    web = {"environment": {"PASSWORD": "c0rrect-h0rse"}, "ports": [port(80, "8080")], "depends_on": needs("migrate")}
+    text = converted({"web": web, "migrate": {"entrypoint": ["sh", "-c", "a\nb"]}}).text
+    monkeypatch.setattr(fake.proposals, "propose", AsyncMock(return_value=text))
+    async with console() as driven:
+        await run_command(driven, "init a")
+        await answer(driven, "changes nothing", "enter")
+        await driven.until(lambda: isinstance(driven.app.screen, DocumentScreen))
+        await driven.press("S")
+        await driven.until(lambda: repr(text) in str(fake.documents.called("save")))
 
 
 async def test_the_form_gets_more_machines(console: Open, fake: FakeBackend) -> None:

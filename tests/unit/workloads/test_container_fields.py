@@ -19,9 +19,9 @@ from core.model.needs import secret_names
 from core.store.vault import Vault
 from core.support.errors import Refusal
 from core.workloads.docker.configuration import Placement, archive, container_configuration
-from core.workloads.docker.labels import Owner
+from core.workloads.docker.labels import LISTENS, Owner
 from core.workloads.pods.plan_summary import summarise_object
-from core.workloads.pods.rendering import secret_manifest, workload_manifest
+from core.workloads.pods.rendering import port_to_await, secret_manifest, workload_manifest
 from core.workloads.tenant import Tenant
 from core.workloads.variables import Resolver, Value, ValueSources
 
@@ -71,6 +71,17 @@ def test_a_published_pod_has_its_whole_grace_period_after_the_gateways_delay() -
     assert (
         spec["terminationGracePeriodSeconds"] - spec["containers"][0]["lifecycle"]["preStop"]["sleep"]["seconds"] == 1
     )
+
+
+def test_a_host_path_can_be_read_only_and_an_unchecked_port_is_not_awaited() -> None:
+    fields: dict[str, Any] = {"volumes": {"/films": {"kind": "host-path", "path": "/srv/films", "read_only": True}}}
+    fields["ports"] = [{"port": 9229, "check": False}, {"port": 80}]
+    declared = parse(text(fields, fields))
+    (pod,), (site,) = declared.pods(), declared.hosts()[0].applications
+    (container,) = (workload_manifest(pod, {"site": {}}) or {})["spec"]["template"]["spec"]["containers"]
+    body = container_configuration(Owner("lab", "box"), site, {}, Placement("172.29.240.10", {}))
+    assert (container["volumeMounts"][0]["readOnly"], body["HostConfig"]["Binds"]) == (True, ["/srv/films:/films:ro"])
+    assert (port_to_await(pod.applications[0]), body["Labels"][LISTENS]) == (80, "80")
 
 
 def test_a_container_gets_the_fields() -> None:
