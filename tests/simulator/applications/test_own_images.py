@@ -123,6 +123,16 @@ def test_layers_that_no_deployment_had_go_after_a_day(home: Home) -> None:
     assert (len(before), len(layers(home))) == (6, 5)
 
 
+def test_a_roll_back_needs_no_archive(home: Home) -> None:
+    up(home, "two")
+    former = home.json("rollback", "lab/web", "--list")
+    up(home, "five")
+    (home.path / "shop.tar").unlink()
+    home.run("rollback", "lab/web", "--yes")
+    assert home.json("rollback", "lab/web", "--list")[0]["images"] == former[0]["images"]
+    assert home.json("plan", "lab") == []
+
+
 def test_a_backup_brings_the_images_to_new_machines_of_another_home(home: Home, tmp_path: Path) -> None:
     home.run("backup", "lab", str(tmp_path / "lab.backup"))
     home.run("destroy", "lab", "--yes")
@@ -136,4 +146,4 @@ def test_a_backup_brings_the_images_to_new_machines_of_another_home(home: Home, 
 
 def test_the_trash_has_kept_them(home: Home) -> None:
     home.run("trash", "restore", home.json("trash")[0]["id"])
-    assert len(layers(home)) == 5
+    assert len(layers(home)) == 6
