@@ -7,9 +7,9 @@ from typing import Any, TypeVar
 from pydantic import BaseModel
 
 from core.model.base import BaseComponent
-from core.model.container_settings import ContainerFile
 from core.model.problem import Problem
 from core.model.schema.container import Application, Job
+from core.model.schema.container_settings import ContainerFile
 from core.model.schema.declaration import Declaration
 from core.model.schema.machine_settings import MachineFile
 from core.support.redact import HIDDEN

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
-from core.model.container_settings import MAX_FILE_BYTES
 from core.model.ports.connections import ApplicationHost, find_target, required_scope
 from core.model.ports.endpoint import LOOPBACK, Endpoint, nearest
 from core.model.schema.container import Application
+from core.model.schema.container_settings import MAX_FILE_BYTES
 from core.model.schema.declaration import Declaration
 from core.model.schema.env_values import ConnectionValue, EnvValue, GeneratedValue, SecretValue, SharedValue
 from core.model.schema.pod import KubernetesPod

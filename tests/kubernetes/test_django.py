@@ -38,7 +38,9 @@ class Migration(migrations.Migration):
 """
 GOOD = "CREATE TABLE done (step int)"
 FAILING = "ALTER TABLE auth_user DROP COLUMN no_such_column"
-LATE_CRASH = {"command": ["sh", "-c", "gunicorn shop.wsgi & sleep 10; kill $!; wait; echo out of luck; exit 1"]}
+LATE_CRASH: dict[str, Any] = {
+    "command": ["sh", "-c", "gunicorn shop.wsgi & sleep 10; kill $!; wait; echo out of luck; exit 1"]
+}
 
 
 def slow(step: int) -> str:
@@ -78,7 +80,8 @@ class Site:
         return str(file)
 
     def _components(self, shop: dict[str, Any]) -> list[dict[str, Any]]:
-        database = {"name": "db", "image": "postgres:17-trixie", "env": {"POSTGRES_PASSWORD": {"kind": "generated"}}}
+        database: dict[str, Any] = {"name": "db", "image": "postgres:17-trixie"}
+        database["env"] = {"POSTGRES_PASSWORD": {"kind": "generated"}}
         database |= {"ports": [{"port": 5432}], "probe": {"kind": "tcp", "port": 5432, "period": 2}}
         database["volumes"] = {"/var/lib/postgresql": {"kind": "claim", "claim": "db", "size": "1Gi"}}
         registry = {"registry": {"mirror": self.lab.registry}}

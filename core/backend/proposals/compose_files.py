@@ -17,7 +17,7 @@ from typing import Literal
 from core.model.compose.conversion import ALL, unescaped
 from core.model.compose.mounts import MAX_FILES
 from core.model.compose.project import LocalFile, Note, Project, Source
-from core.model.container_settings import MAX_FILE_BYTES
+from core.model.schema.container_settings import MAX_FILE_BYTES
 from core.store.home import expand_path
 from core.support.errors import Refusal
 from core.support.programs import run

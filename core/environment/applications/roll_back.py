@@ -10,14 +10,14 @@ from core.api.home.runs import DeployedVersion
 from core.catalogue.kept_images import expand_as_deployed
 from core.model.attachments.images import source_of
 from core.model.catalogue.applications import with_application
-from core.model.catalogue.earlier_versions import (
+from core.model.document import DocumentError, dump, parse
+from core.model.earlier_versions import (
     applications_of,
     files_of,
     is_same_version,
     sharing_changes,
     with_version,
 )
-from core.model.document import DocumentError, dump, parse
 from core.model.environment import Environment
 from core.model.ports.connections import ApplicationHost, Unit, application_hosts, deployment_unit
 from core.model.schema.pod import KubernetesPod

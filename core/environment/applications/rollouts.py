@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 
+from core.environment.applications.disks import MachineDisks
 from core.environment.context import EnvironmentContext
 from core.model.schema.container import DEFAULT_WATCH, Application
 from core.providers.base import ForeseesCrashes
@@ -18,7 +19,7 @@ def rollouts_of(context: EnvironmentContext) -> Rollouts | None:
     return Rollouts(
         record=partial(VersionRecord, context.store, context.name),
         watch_seconds=partial(_watch_seconds, context),
-        connect=context.connections.get,
+        disks=MachineDisks(context.connections.get),
         answers=lambda machine: machine in context.facts,
         rolling_back=context.rolling_back,
     )

@@ -15,10 +15,10 @@ from core.model.attachments.values import read_values_file
 from core.model.base import Path, Role, dotted_path
 from core.model.checks.host_paths import forbidden_paths, mounted_by_objects
 from core.model.checks.manifests import Reference, reference
-from core.model.container_settings import MAX_FILE_BYTES
 from core.model.parsing.validation import MAX_ERRORS, omitted_problems, problem_at
 from core.model.parsing.yaml_reader import Tree, read
 from core.model.problem import DocumentError, Problem
+from core.model.schema.container_settings import MAX_FILE_BYTES
 from core.model.schema.declaration import Declaration
 from core.model.schema.manifest import KubernetesManifest
 from core.support.errors import Refusal

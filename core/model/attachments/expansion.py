@@ -9,11 +9,11 @@ from core.model.attachments.content import Content, Objects, Text
 from core.model.attachments.images import key_of, own_name, source_of
 from core.model.base import Declared
 from core.model.checks.manifests import reference
-from core.model.container_settings import ContainerFile
 from core.model.machine_settings import WithSettings
 from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.components import Component
 from core.model.schema.container import Application
+from core.model.schema.container_settings import ContainerFile
 from core.model.schema.declaration import Declaration
 from core.model.schema.docker_host import DockerStandaloneHost
 from core.model.schema.machine_settings import MachineFile

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from pathlib import PurePosixPath
 
 from core.model.base import Path, suggestion
-from core.model.container_settings import SHARED_MEMORY, account_ids
 from core.model.contradiction import Contradiction
 from core.model.schema.container import Application, TemporaryVolume
+from core.model.schema.container_settings import SHARED_MEMORY, account_ids
 from core.model.schema.declaration import Declaration
 from core.model.schema.pod import KubernetesPod
 

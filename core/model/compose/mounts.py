@@ -14,8 +14,8 @@ from core.model.checks.host_paths import is_permitted
 from core.model.compose.dockerfile import copies
 from core.model.compose.names import label
 from core.model.compose.project import Data, LocalFile, Project, Service, Source, Target
-from core.model.container_settings import MAX_FILE_BYTES, SHARED_MEMORY
 from core.model.host_data import is_system_path, is_within
+from core.model.schema.container_settings import MAX_FILE_BYTES, SHARED_MEMORY
 
 CLAIM_SIZE = "10Gi"
 MAX_FILES = 50

@@ -12,8 +12,8 @@ from collections.abc import Iterable
 
 from core.model.compose.dockerfile import built_texts, dockerfile
 from core.model.compose.project import Data, Project, Service, Target
-from core.model.container_settings import account_ids
 from core.model.schema.container import MAX_GRACE_PERIOD
+from core.model.schema.container_settings import account_ids
 from core.support.redact import may_be_secret
 
 _UNITS = {"h": 3600.0, "m": 60.0, "s": 1.0, "ms": 1e-3, "us": 1e-6, "µs": 1e-6, "ns": 1e-9}

@@ -7,8 +7,8 @@ from typing import Annotated, Any, Literal
 from pydantic import Field, PlainValidator
 
 from core.model.base import Boolean, Declared, Integer, NonEmpty, invalid_value
-from core.model.container_settings import DEFAULT_MODE, Capabilities, ContainerFile, FileValue, User
 from core.model.schema.container_port import ApplicationPort, PortNumber
+from core.model.schema.container_settings import DEFAULT_MODE, Capabilities, ContainerFile, FileValue, User
 from core.model.schema.env_values import EnvValue
 from core.model.schema.image_reference import LOADABLE, Build, ImageReference, Loadable
 from core.model.schema.secret import SecretReference

@@ -11,7 +11,6 @@ from typing import Any
 
 import msgspec
 
-from core.model.container_settings import DEFAULT_MODE
 from core.model.schema.container import (
     Application,
     ApplicationPort,
@@ -22,6 +21,7 @@ from core.model.schema.container import (
     Probe,
     TemporaryVolume,
 )
+from core.model.schema.container_settings import DEFAULT_MODE
 from core.model.schema.scope import Protocol, Scope
 from core.store.vault import MarkedSecret
 from core.support.errors import Refusal

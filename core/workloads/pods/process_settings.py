@@ -5,8 +5,8 @@ from __future__ import annotations
 from copy import deepcopy
 from typing import Any
 
-from core.model.container_settings import account_ids
 from core.model.schema.container import Application
+from core.model.schema.container_settings import account_ids
 from core.model.schema.node_groups import POOL_LABEL, pool_scheduling
 from core.model.schema.pod import KubernetesPod
 from core.workloads.tenant import Tenant

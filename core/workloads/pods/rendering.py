@@ -16,7 +16,6 @@ from typing import Any
 import msgspec
 
 from core.kube.rows import DIGEST
-from core.model.container_settings import SHARED_MEMORY
 from core.model.ports.endpoint import LOOPBACK
 from core.model.schema.container import (
     Application,
@@ -29,6 +28,7 @@ from core.model.schema.container import (
     Probe,
     Resources,
 )
+from core.model.schema.container_settings import SHARED_MEMORY
 from core.model.schema.image_names import with_registry
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.scope import Protocol, Scope

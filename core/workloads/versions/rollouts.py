@@ -9,7 +9,7 @@ from core.engine.step import Change, Loss, Report, Step
 from core.model.ports.connections import Unit
 from core.model.schema.container import Application
 from core.support.errors import Unknown
-from core.workloads.versions.copies import Connect, Disks
+from core.workloads.versions.copies import Disks
 from core.workloads.versions.data import Data
 from core.workloads.versions.instances import Installed, Instances
 from core.workloads.versions.records import Target, VersionRecord
@@ -20,12 +20,13 @@ from core.workloads.versions.replacement import Replacement
 class Rollouts:
     """The `record` of each unit's versions, and for how many seconds an application's new version is watched.
 
-    `connect` leads to a machine that `answers`. `rolling_back` has the units of this run's roll-back.
+    `disks` are those of the machines; a plan asks only one that `answers`.
+    `rolling_back` has the units of this run's roll-back.
     """
 
     record: Callable[[Unit], VersionRecord]
     watch_seconds: Callable[[Application], int]
-    connect: Connect
+    disks: Disks
     answers: Callable[[str], bool]
     rolling_back: Mapping[Unit, Target]
 
@@ -36,7 +37,7 @@ class Rollouts:
 
     def replacement(self, unit: Unit, applications: Sequence[Application], instances: Instances) -> Replacement:
         record = self.record(unit)
-        data = Data(applications, instances.volumes, Disks(self.connect), record)
+        data = Data(applications, instances.volumes, self.disks, record)
         return Replacement(instances, record, data, self.rolling_back.get(unit))
 
 

@@ -12,8 +12,8 @@ from tests.simulator.applications.job_cases import migration
 from tests.simulator.home import Home
 
 LEDGER = {"/data": {"kind": "claim", "claim": "ledger", "size": "1Gi"}}
-LATE_CRASH = {"entrypoint": ["sh", "-c", "serve & sleep 3; exit 1"]}
-NEVER_READY = {"entrypoint": ["sh", "-c", "exit 1"]}
+LATE_CRASH: dict[str, Any] = {"entrypoint": ["sh", "-c", "serve & sleep 3; exit 1"]}
+NEVER_READY: dict[str, Any] = {"entrypoint": ["sh", "-c", "exit 1"]}
 LOSSES = {"db": "alpha/default/ledger", "box": "box/ledger"}
 
 

@@ -9,10 +9,11 @@ from pathlib import Path
 
 import pytest
 
+from core.environment.applications.disks import MachineDisks
 from core.machines import directory_trees
 from core.machines.ssh.connection import Connection
 from core.support.errors import Trouble
-from core.workloads.versions.copies import Disks, Volume
+from core.workloads.versions.copies import Volume
 from core.workloads.versions.records import Copy
 from tests.simulator.machines.local_trees import HERE, needs_root, source
 
@@ -81,7 +82,7 @@ async def test_a_copy_for_a_roll_back_is_given_back_whole(source: Path, link: Co
     async def connect(_: str) -> Connection:
         return machine
 
-    disks, copy = Disks(connect), Copy({}, ("data",), 1, 7.0)
+    disks, copy = MachineDisks(connect), Copy({}, ("data",), 1, 7.0)
     volume, deleted = (Volume("claim", name, name, "here", f"{volumes}/{name}") for name in ("it's data", "deleted"))
     for each in (deleted, volume):
         await directory_trees.copy_tree(HERE, str(source), machine, each.directory, "1")

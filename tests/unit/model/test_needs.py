@@ -43,8 +43,8 @@ HARMLESS = {
     "Daemons": "api_server controller_manager scheduler kubelet kube_proxy feature_gates",
     "Instance": "flavor image key_pair availability_zone",
     "KubernetesPod": "name cluster labels pool",
-    "Application": "after name image build load catalogue parameters entrypoint command env volumes files user working_directory "
-    "shared_memory",
+    "Application": "after name image build load catalogue parameters entrypoint command env volumes files user "
+    "working_directory shared_memory",
     "ContainerFile": "content source mode",
     "Capabilities": "add drop",
     "Job": "name entrypoint command schedule",
