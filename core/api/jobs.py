@@ -5,8 +5,6 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Literal
 
-from core.model.schema.container import JOB_TIMEOUT
-
 RunState = Literal["running", "succeeded", "failed", "timed out"]
 
 
@@ -45,10 +43,11 @@ class JobRequest:
     """What to run in an application's image: a declared `job`, or else a command of one's own.
 
     Only such a command has an `entrypoint`, a `timeout` and input, from a terminal if it has `tty`.
+    Without a `timeout`, it has that of a declared job.
     """
 
     job: str = ""
     command: tuple[str, ...] = ()
     entrypoint: tuple[str, ...] = ()
-    timeout: int = JOB_TIMEOUT
+    timeout: int | None = None
     tty: bool = False

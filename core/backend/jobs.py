@@ -91,7 +91,7 @@ def _launch(application: Application, request: JobRequest) -> Launch:
         raise Refusal("name either a job or a command")
     if request.job:
         return Launch.of_job(application, next(job for job in application.jobs if job.name == request.job), HAND)
-    if not 1 <= request.timeout <= MAX_JOB_TIMEOUT:
+    if request.timeout is not None and not 1 <= request.timeout <= MAX_JOB_TIMEOUT:
         raise Refusal(f"the timeout must be from 1 to {MAX_JOB_TIMEOUT} seconds")
     if any("\0" in word for word in words):
         raise Refusal("a command cannot contain the character NUL")

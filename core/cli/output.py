@@ -34,6 +34,12 @@ def print_data(text: str) -> None:
     print(clean_text(text) if sys.stdout.isatty() else text, end="", flush=True)
 
 
+def relay_output(data: bytes) -> None:
+    """Pass on what a command of the user's has printed. As with `ssh`, the terminal is that command's to control."""
+    sys.stdout.buffer.write(data)
+    sys.stdout.buffer.flush()
+
+
 def print_json_line(record: Mapping[str, object]) -> None:
     """Print one object of a stream."""
     say(json.dumps(record))

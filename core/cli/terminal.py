@@ -6,7 +6,6 @@ import asyncio
 import os
 import shutil
 import signal
-import sys
 import termios
 import threading
 import tty as modes
@@ -15,6 +14,7 @@ from concurrent.futures import CancelledError
 from contextlib import contextmanager, nullcontext, suppress
 
 from core.api.terminal import Terminal
+from core.cli.output import relay_output
 
 _CHUNK = 32 * 1024
 
@@ -35,8 +35,7 @@ async def relay(terminal: Terminal, *, tty: bool, has_input: bool) -> int:
     try:
         with _raw_mode() if tty else nullcontext():
             async for data in terminal.output():
-                sys.stdout.buffer.write(data)
-                sys.stdout.buffer.flush()
+                relay_output(data)
     finally:
         sizing.cancel()
     return 1 if terminal.status is None else terminal.status

@@ -9,6 +9,7 @@ import msgspec
 from aiohttp import ClientWebSocketResponse, WSMessage, WSMsgType
 
 from core.api.team.errors import Failure, error_of
+from core.support.decodable import decodable
 from core.support.errors import Trouble
 
 
@@ -45,4 +46,4 @@ class SocketTerminal:
 def _raise_failure(message: WSMessage) -> None:
     """A run's error comes as a text, because the reason for closing a WebSocket is too short for it."""
     if message.type == WSMsgType.TEXT and message.data.startswith("{"):
-        raise error_of(msgspec.json.decode(message.data, type=Failure))
+        raise error_of(msgspec.json.decode(message.data, type=decodable(Failure)))

@@ -38,9 +38,7 @@ class Migration(migrations.Migration):
 """
 GOOD = "CREATE TABLE done (step int)"
 FAILING = "ALTER TABLE auth_user DROP COLUMN no_such_column"
-LATE_CRASH: dict[str, Any] = {
-    "command": ["sh", "-c", "gunicorn shop.wsgi & sleep 10; kill $!; wait; echo out of luck; exit 1"]
-}
+LATE_CRASH: dict[str, Any] = {"command": ["sh", "-c", "gunicorn shop.wsgi & sleep 10; echo out of luck; exit 1"]}
 
 
 def slow(step: int) -> str:
@@ -58,7 +56,7 @@ class Site:
 
     @property
     def is_cluster(self) -> bool:
-        return self.place.endswith("/shop")
+        return self.place == f"{NAME}/shop"
 
     def write(self, version: str, *migrations: str, image: str = SECOND, **fields: Any) -> str:
         """Write the document of a version with these migrations, beside Django's own, and return its path."""
@@ -105,14 +103,17 @@ class Site:
             return dict(json.load(answer))
 
     def runs(self, job: str) -> list[dict[str, Any]]:
-        return [run for run in self.lab.json("jobs", self.place) if run["job"] == job]
+        return [run for run in self.lab.json("job-runs", self.place) if run["job"] == job]
 
     def health(self) -> str:
         return str(self.lab.json("status", NAME)["health"])
 
     @contextmanager
-    def visited(self, *, is_replaced: bool = False) -> Iterator[None]:
-        """No request fails. Only a Docker host has a gap, when a good version takes over the published port."""
+    def visited(self, *, is_replaced: bool = False, crashes: int = 0) -> Iterator[None]:
+        """No request fails, but one that a replica has accepted when it `crashes`: no proxy may repeat it.
+
+        Only a Docker host has a gap, when a good version takes over the published port.
+        """
         (requests := Requests(self.url)).start()
         try:
             yield
@@ -121,7 +122,8 @@ class Site:
             requests.finish()
         gaps = sum(later - earlier > 1 for earlier, later in pairwise(requests.numbers))
         assert requests.numbers[0] == 1
-        assert gaps <= 1 if is_replaced and not self.is_cluster else requests.failures == []
+        assert gaps <= 1 if is_replaced and not self.is_cluster else len(requests.failures) <= crashes
+        assert not (crashes and any("refused" in text or "timed out" in text for text in requests.failures))
 
 
 def _files(migrations: tuple[str, ...]) -> dict[str, str]:
@@ -177,7 +179,7 @@ def test_a_failing_migration(site: Site) -> None:
 
 
 def test_a_late_crash(site: Site) -> None:
-    with site.visited():
+    with site.visited(crashes=2 if site.is_cluster else 0):
         assert "out of luck" in site.up(site.write("4", GOOD, **LATE_CRASH), 1)
     assert site.page()["version"] == "2"
 

@@ -37,6 +37,7 @@ from core.model.checks.addons import enabled_addons
 from core.model.document import parse
 from core.model.phases import Phase
 from core.model.ports.allocation import ALL_PORTS
+from core.model.ports.siblings import plain_names
 from core.providers.base import CloudMachine
 from core.providers.machine_context import MachineContext
 from core.store.store import Store
@@ -44,7 +45,9 @@ from core.workloads.docker.configuration import container_configuration
 from core.workloads.docker.labels import Owner
 from core.workloads.docker.placement import place_applications
 from core.workloads.pods.ports import desired_services
-from core.workloads.pods.rendering import workload_manifest
+from core.workloads.pods.rendering import service_name, workload_manifest
+from core.workloads.pods.siblings import alias_manifest
+from core.workloads.tenant import SOLE_TENANT
 from tests.rendered.suites import Document
 from tests.vms.config_drive import USER
 
@@ -146,6 +149,8 @@ def _add_network(desired: Desired, blueprint: Blueprint) -> None:
 
 
 def _pod_objects(context: EnvironmentContext, cluster: str) -> Iterator[Manifest]:
+    for plain in plain_names(context.environment.pods(cluster), {}, {}):
+        yield alias_manifest(SOLE_TENANT, plain.holder, plain.name, service_name(plain.holder, plain.name))
     for pod in context.environment.pods(cluster):
         yield from (service.manifest for service in desired_services(context.environment, cluster, pod, ()))
         yield workload_manifest(pod, {application.name: {} for application in pod.applications}) or {}

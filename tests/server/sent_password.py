@@ -18,5 +18,7 @@ def with_password(file: Path) -> str:
 
 
 def password_in_cluster(admin: Api) -> str:
-    (secret,) = admin("GET", "//clusters/lab/alpha/api/v1/namespaces/default/secrets")["items"]
-    return base64.b64decode(next(iter(secret["data"].values()))).decode()
+    """The pod's Secret and its copy under a plain name have the same."""
+    secrets = admin("GET", "//clusters/lab/alpha/api/v1/namespaces/default/secrets")["items"]
+    (password,) = {value for secret in secrets for value in secret["data"].values()}
+    return base64.b64decode(password).decode()

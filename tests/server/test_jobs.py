@@ -26,7 +26,7 @@ def test_a_viewer_reads_the_history_and_starts_nothing(server: Server, place: st
     vera = server.user(f"vera-{place[4:]}", "view")
     [run] = runs(vera, place, "migrate")
     assert [run] == runs(server.home, place, "migrate")
-    assert vera.run("jobs", place, "--log", run["name"]) == "applying 1\n"
+    assert vera.run("job-runs", place, "--log", run["name"]) == "applying 1\n"
     assert "role operate" in vera.run("run", place, "--job", "mail", status=4)
 
 

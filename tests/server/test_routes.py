@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import re
+import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -13,6 +14,7 @@ import pytest
 from core.api.access import ROLES
 from core.engine.lock import acquire
 from core.server import limits
+from core.server.limits import ANONYMOUS_BURST, ANONYMOUS_RATE
 from core.store.store import Store
 from core.support.versions import HEADER, OLDEST_CLIENT, own_version
 from tests.server.conftest import DOCUMENT
@@ -64,13 +66,21 @@ def test_the_table_has_every_route(tmp_path: Path) -> None:
     assert application_routes(tmp_path) == ROUTES.keys()
 
 
+def paced_status(api: Api, route: str, words: dict[str, str]) -> int:
+    """There are more routes than requests that a stranger may send at once."""
+    if [*ROUTES].index(route) >= ANONYMOUS_BURST - 1:
+        time.sleep(1 / ANONYMOUS_RATE)
+    return status(api, route, words)
+
+
 def test_only_health_description_and_login_answer_without_a_token(empty: Server, lab: dict[str, str]) -> None:
-    statuses = {route: status(Api(empty, ""), route, lab) for route in ROUTES}
+    statuses = {route: paced_status(Api(empty, ""), route, lab) for route in ROUTES}
     assert {route for route, code in statuses.items() if code != 401} == {
         route for route, (need, _) in ROUTES.items() if need == PUBLIC
     }
     assert {code for route, code in statuses.items() if ROUTES[route][0] == PUBLIC} == {200, 422}
     wrong = Api(empty, "gdl_wrong")
+    time.sleep(2 / ANONYMOUS_RATE)
     assert (status(wrong, f"GET {E}", lab), asyncio.run(socket_status(wrong, "/clusters/lab/alpha/api"))) == (401, 401)
 
 

@@ -11,7 +11,7 @@ from pydantic import BaseModel
 from pydantic.fields import FieldInfo
 
 from core.model.base import Path
-from core.model.schema.instance import Instance
+from core.model.schema.machine_settings import Instance
 from core.model.schema.providers import OpenStack
 from tui.documents.field_help import field_help
 

@@ -81,7 +81,7 @@ _COMMANDS = {
     "endpoints": "gondolier endpoints {environment}",
     "runs": "gondolier history {environment}",
     "stats": "gondolier stats {environment}/{place}",
-    "jobs": "gondolier jobs {environment}/{place}",
+    "jobs": "gondolier job-runs {environment}/{place}",
     "run": "gondolier run {environment}/{place} -- COMMAND",
     "draft": "gondolier drafts {environment}",
 }

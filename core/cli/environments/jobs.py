@@ -1,4 +1,4 @@
-"""`gondolier run` and `gondolier jobs`."""
+"""`gondolier run` and `gondolier job-runs`."""
 
 from __future__ import annotations
 
@@ -39,12 +39,11 @@ def run(
     """
     from core.api.jobs import JobRequest
     from core.cli.terminal import has_terminal, relay
-    from core.model.schema.container import JOB_TIMEOUT
 
     environment, place = split_target(target)
     if bool(job) == bool(command or entrypoint) or (job and timeout):
         raise click.UsageError("give a command after `--`, or only --job NAME")
-    tty, seconds = has_terminal() and not (no_tty or job), math.ceil(timeout or JOB_TIMEOUT)
+    tty, seconds = has_terminal() and not (no_tty or job), math.ceil(timeout) if timeout else None
     request = JobRequest(job, command, (entrypoint,) if entrypoint else (), seconds, tty)
 
     async def work(backend: BackendApi) -> int:
@@ -58,7 +57,7 @@ def run(
 @_target
 @click.option("--log", "name", metavar="RUN", help="Print the log of this run.")
 @json_option
-def jobs(target: str, name: str | None, as_json: bool) -> None:
+def job_runs(target: str, name: str | None, as_json: bool) -> None:
     """List the last runs of an application's jobs and of `gondolier run`, oldest first."""
     environment, place = split_target(target)
     if name is not None:

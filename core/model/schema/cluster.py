@@ -11,7 +11,7 @@ from core.model.base import BaseComponent, Boolean, Declared, Integer, invalid_v
 from core.model.schema.api_server import Api
 from core.model.schema.daemons import Daemons
 from core.model.schema.duties import Acme, Alerts
-from core.model.schema.instance import Instance
+from core.model.schema.machine_settings import Instance
 from core.model.schema.name_patterns import NamePattern
 from core.model.schema.node_groups import ControlPlane, Gateways, NodeGroup, Pool, Workers
 from core.model.schema.registry import Registry

@@ -9,8 +9,7 @@ from pydantic import Field
 from core.model.base import BaseComponent, Boolean
 from core.model.schema.container import Application
 from core.model.schema.duties import Alerts
-from core.model.schema.instance import Instance
-from core.model.schema.machine_settings import Files, Modules, Packages, Sysctls, Units
+from core.model.schema.machine_settings import Files, Instance, Modules, Packages, Sysctls, Units
 from core.model.schema.registry import Registry
 from core.model.schema.strings import DnsLabel, NoProxy, ProxyUrl, ServiceNetwork
 

@@ -1,4 +1,4 @@
-"""The models of the packages, sysctls, modules, files and units that node groups and Docker hosts can declare."""
+"""What node groups and Docker hosts declare of machines: flavor and image; packages, sysctls, modules, files, units."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from pydantic import AfterValidator, BeforeValidator, Field, model_validator
 
 from core.model.base import Declared, invalid_value
 from core.model.schema.secret import ALLOWED, SecretReference
-from core.model.schema.strings import Content, DocumentPath
+from core.model.schema.strings import Content, DocumentPath, Line
 from core.support.redact.objects import hide_secrets
 
 CONTAINERD_DROP_INS = "/etc/containerd/conf.d"
@@ -157,3 +157,12 @@ Files = Annotated[
     tuple[MachineFile, ...], Field(description="a list of mappings with path, and content, source or secret")
 ]
 Units = Annotated[tuple[_Unit, ...], Field(description="a list of units")]
+
+
+class Instance(Declared):
+    """The options of a component in a cloud; the provider's options are the defaults."""
+
+    flavor: Line | None = Field(None, description="the name of a flavor")
+    image: Line | None = Field(None, description="the name or id of an image")
+    key_pair: Line | None = Field(None, description="the name of a key pair")
+    availability_zone: Line | None = Field(None, description="the name of an availability zone")

@@ -22,6 +22,7 @@ from core.server.proxy.forwarding import refuse_socket
 from core.server.routes.machines import Name
 from core.server.routes.requests import EnvironmentRequest, Member, Viewer
 from core.server.routes.shells import relay
+from core.support.decodable import decodable
 from core.support.errors import Refusal, Trouble
 
 router = APIRouter()
@@ -92,7 +93,7 @@ async def _serve(request: EnvironmentRequest, socket: WebSocket, action: str, pl
 
 def _decode(text: str, action: str) -> JobRequest:
     try:
-        wanted = msgspec.json.decode(text, type=JobRequest)
+        wanted = msgspec.json.decode(text, type=decodable(JobRequest))
     except msgspec.MsgspecError as error:
         raise Refusal(f"the first message must say what to run: {error}") from None
     if bool(wanted.job) != (action == "run-job"):

@@ -14,7 +14,7 @@ from core.api.health import JOBS_SUCCEED
 from core.api.jobs import JobRequest, JobRun, RunState
 from core.api.status import ConditionStatus
 from core.api.terminal import Terminal
-from core.model.schema.container import COMMANDS, Application, Job
+from core.model.schema.container import COMMANDS, JOB_TIMEOUT, Application, Job
 from core.support.errors import Refusal
 
 VERSION, SCHEDULE, HAND = "version", "schedule", "hand"
@@ -51,7 +51,7 @@ class Launch:
     @classmethod
     def of_command(cls, application: Application, request: JobRequest) -> Launch:
         words = (request.entrypoint, request.command)
-        return cls(application.name, COMMANDS, *words, request.timeout, HAND, tty=request.tty)
+        return cls(application.name, COMMANDS, *words, request.timeout or JOB_TIMEOUT, HAND, tty=request.tty)
 
     @property
     def is_command(self) -> bool:
@@ -96,7 +96,7 @@ class AlreadyRunning(Refusal):
     """A job has a run that has not ended."""
 
     def __init__(self, launch: Launch, where: str) -> None:
-        fix = "wait for its end; `gondolier jobs` shows it"
+        fix = "wait for its end; `gondolier job-runs` shows it"
         super().__init__(f"job {launch.job} of {launch.application} is running", where=where, fix=fix)
 
 
@@ -154,7 +154,7 @@ def is_due(launch: Launch, runs: Iterable[Run], versions: Versions) -> bool:
 def job_conditions(place: str, applications: Iterable[Application], runs: Sequence[Run]) -> tuple[ConditionStatus, ...]:
     """The condition while the last finished run of a job has failed; `place` is "ENVIRONMENT/COMPONENT"."""
     failures = [
-        f"job {run.job} of {run.application} {run.outcome}; see `gondolier jobs {place} --log {run.name}`"
+        f"job {run.job} of {run.application} {run.outcome}; see `gondolier job-runs {place} --log {run.name}`"
         for application in applications
         for job in application.jobs
         if (run := _last_failure(Launch.of_job(application, job, HAND), runs))

@@ -17,7 +17,7 @@ from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import apply_owned
 from core.workloads.pods.ports import in_namespace, is_alias, service_names
 from core.workloads.pods.rendering import NOT_PUBLISHED, Manifest
-from core.workloads.tenant import ALIAS, ID, SCOPE, Labels
+from core.workloads.tenant import ALIAS, ID, SCOPE, Labels, Tenant
 
 
 class Aliases:
@@ -50,7 +50,9 @@ class Aliases:
         context, cluster = self._context, await self._context.cluster()
         for name, target in self._differing().items():
             # It may be another pod's, whose application has moved here.
-            await apply_owned(cluster, self._manifest(name, target), self._is_alias)
+            await apply_owned(
+                cluster, alias_manifest(self._context.tenant, self._pod.name, name, target), self._is_alias
+            )
             report(f"service {name}: another name of {self._services[self._pod.name, name]}")
         for row in self._obsolete():
             await cluster.delete(context.path("v1", "services", row.metadata.name), uid=row.metadata.uid)
@@ -98,9 +100,10 @@ class Aliases:
     def _is_alias(self, labels: Labels) -> bool:
         return self._context.tenant.owns(labels) and labels.get(SCOPE) == ALIAS
 
-    def _manifest(self, name: str, target: str) -> Manifest:
-        tenant = self._context.tenant
-        labels, annotations = tenant.labels(self._pod.name) | {SCOPE: ALIAS}, {PUBLISH: NOT_PUBLISHED}
-        metadata = {"name": name, "namespace": tenant.namespace, "labels": labels, "annotations": annotations}
-        spec = {"type": "ExternalName", "externalName": target}
-        return {"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": spec}
+
+def alias_manifest(tenant: Tenant, pod: str, name: str, target: str) -> Manifest:
+    """The Service by which `name` leads to the DNS name `target`."""
+    labels, annotations = tenant.labels(pod) | {SCOPE: ALIAS}, {PUBLISH: NOT_PUBLISHED}
+    metadata = {"name": name, "namespace": tenant.namespace, "labels": labels, "annotations": annotations}
+    spec = {"type": "ExternalName", "externalName": target}
+    return {"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": spec}

@@ -11,6 +11,7 @@ import msgspec
 
 from core.model.ports.connections import Unit
 from core.store.store import Store
+from core.support.decodable import decodable
 
 KEPT_VERSIONS = 20
 
@@ -79,7 +80,7 @@ class VersionRecord:
 
     @property
     def versions(self) -> list[Version]:
-        return msgspec.convert(self._read(_VERSIONS) or [], list[Version])
+        return msgspec.convert(self._read(_VERSIONS) or [], decodable(list[Version]))
 
     @property
     def current(self) -> Version | None:
@@ -88,7 +89,7 @@ class VersionRecord:
 
     @property
     def trial(self) -> Trial | None:
-        return msgspec.convert(self._read(_TRIAL), Trial | None)
+        return msgspec.convert(self._read(_TRIAL), decodable(Trial | None))
 
     @property
     def has_worked(self) -> bool:
@@ -139,7 +140,7 @@ class VersionRecord:
     @property
     def kept_copy(self) -> Copy | None:
         """The copy that a roll-back may take."""
-        return msgspec.convert(self._read(_KEPT_COPY), Copy | None)
+        return msgspec.convert(self._read(_KEPT_COPY), decodable(Copy | None))
 
     def set_kept_copy(self, copy: Copy | None) -> None:
         self._write(_KEPT_COPY, copy)
@@ -156,7 +157,11 @@ class VersionRecord:
         if not (intent := self._read(_TAKING_BACK)):
             return None
         later = (run for run in self.store.deployments.list(self.environment) if run.started > intent["since"])
-        return None if any(run.action.startswith("restore") for run in later) else msgspec.convert(intent["copy"], Copy)
+        return (
+            None
+            if any(run.action.startswith("restore") for run in later)
+            else msgspec.convert(intent["copy"], decodable(Copy))
+        )
 
     def begin_taking_back(self, copy: Copy | None) -> None:
         self._write(_TAKING_BACK, copy and {"copy": copy, "since": time.time()})

@@ -41,7 +41,7 @@ def shop(version: str, *jobs: Part) -> str:
 
 def runs(home: Home, place: str, name: str) -> list[dict[str, Any]]:
     """The runs of a job, oldest first."""
-    return [run for run in home.json("jobs", place) if run["job"] == name]
+    return [run for run in home.json("job-runs", place) if run["job"] == name]
 
 
 def until(look: Callable[[], T]) -> T:

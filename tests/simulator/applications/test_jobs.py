@@ -50,8 +50,8 @@ def test_a_job_runs_once_before_the_first_version(cli: Home, place: str) -> None
     cli.run("deploy", "lab")
     [run] = runs(cli, place, "migrate")
     assert (run["state"], run["cause"], run["image"]) == ("succeeded", "version", "example.org/shop:1")
-    assert cli.run("jobs", place, "--log", run["name"]) == "applying 1\n"
-    assert run["name"] in cli.run("jobs", place)
+    assert cli.run("job-runs", place, "--log", run["name"]) == "applying 1\n"
+    assert run["name"] in cli.run("job-runs", place)
 
 
 async def test_a_new_version_gets_the_job_in_its_own_image(cli: Home, lab: Applications) -> None:
@@ -74,7 +74,12 @@ async def test_a_failing_job_stops_its_version(cli: Home, lab: Applications) -> 
     assert await served(lab) == {"2"}
     state, text = health(cli)
     assert state == "degraded"
-    assert all(f"gondolier jobs {place} --log " in text for place in PLACES)
+    assert all(f"gondolier job-runs {place} --log " in text for place in PLACES)
+
+
+async def test_a_failing_job_of_a_version_with_the_same_files(cli: Home, lab: Applications) -> None:
+    deploy(cli, shop("2", migration("exit 3")).replace("shop:2", "shop:3"), status=1)
+    assert await served(lab) == {"2"}
 
 
 @everywhere
@@ -92,7 +97,7 @@ async def test_a_job_that_takes_too_long_is_stopped_and_keeps_its_log(cli: Home,
     assert "job migrate of site timed out" in deploy(cli, shop("3", migration("echo locking; sleep 1d", timeout=2)), 1)
     for place in PLACES:
         last = runs(cli, place, "migrate")[-1]
-        assert (last["state"], cli.run("jobs", place, "--log", last["name"])) == ("timed out", "locking\n")
+        assert (last["state"], cli.run("job-runs", place, "--log", last["name"])) == ("timed out", "locking\n")
     assert await served(lab) == {"2"}
 
 
@@ -162,7 +167,7 @@ def test_a_command_ends_with_its_timeout_or_its_caller(cli: Home, place: str) ->
         ("run lab/web/nope true", 5, "no application nope"),
         ("run lab/alpha true", 5, "no pod or Docker host"),
         ("run lab/box --timeout 8d true", 4, "timeout"),
-        ("jobs lab/box --log site", 5, "no run site"),
+        ("job-runs lab/box --log site", 5, "no run site"),
     ],
 )
 def test_what_cannot_run_is_refused(cli: Home, words: str, status: int, message: str) -> None:
@@ -190,7 +195,7 @@ def test_a_scheduled_job_runs_by_itself_and_counts_for_the_health(cli: Home) -> 
         for place in PLACES:
             run = ended(cli, place, "mail")[0]
             assert (run["cause"], run["exit_code"]) == ("schedule", 2)
-            assert cli.run("jobs", place, "--log", run["name"]) == "welcome to 6\n"
+            assert cli.run("job-runs", place, "--log", run["name"]) == "welcome to 6\n"
     state, text = health(cli)
     assert (state, "job mail of site failed with exit code 2" in text) == ("degraded", True)
 
@@ -215,6 +220,6 @@ def test_a_job_never_runs_twice_at_once(cli: Home) -> None:
 async def test_jobs_leave_with_their_declaration(cli: Home, lab: Applications) -> None:
     before = await lab.uids("web"), (await lab.container("site"))["Id"]
     deploy(cli, shop("6"))
-    assert {run["job"] for place in PLACES for run in cli.json("jobs", place)} == {"run"}
+    assert {run["job"] for place in PLACES for run in cli.json("job-runs", place)} == {"run"}
     assert (await lab.uids("web"), (await lab.container("site"))["Id"]) == before
     assert await lab.plan() == []

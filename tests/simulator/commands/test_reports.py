@@ -170,7 +170,7 @@ _HISTORY = (
     *("kubeconfig lab/alpha", "why lab/alpha/node/kube-1", "changes", "incident lab/alpha", "incident lab/alpha -o -"),
     *("compare lab/alpha/default lab/alpha/default", "schema", "catalogue", "catalogue show redis", "versions"),
     f"versions update {ROOT}/core/machines/artifacts/versions.yaml",
-    *("k9s .", "jobs lab/web"),
+    *("k9s .", "job-runs lab/web", "rollback lab/web --list"),
     *("catalogue add lab redis", "drafts lab", "plan lab", "apply lab.yaml", "up --yes lab.yaml", "deploy lab"),
     *("action lab/box restart-containers", "maintain lab", "rotate lab encryption-key", "read-only lab off"),
     *("simulator start", "simulator status", "simulator kinds", "simulator inject slow-machine lab/kube-9"),
@@ -200,7 +200,7 @@ def test_every_command_prints_nothing_but_json(home: Home, monkeypatch: pytest.M
     for line in _HISTORY:
         ended = gondolier(home, f"{line.format(**next(iter(answers.get('trash', [])), {}))} --json")
         assert ended.exit_code == 0, f"{line}: {ended.output}"
-        texts = ended.stdout.splitlines() if line.split()[0] in _RUNS else [ended.stdout]
+        texts = ended.stdout.splitlines() if line.split()[0] in _RUNS and "--list" not in line else [ended.stdout]
         words = max((words for words in COMMANDS if f"{line} ".startswith(f"{words} ")), key=len)
         answers[words] = [json.loads(text) for text in texts][-1]
     assert answers.keys() == COMMANDS.keys() - WITHOUT_JSON.keys() - _ELSEWHERE - TEAM_COMMANDS

@@ -31,7 +31,7 @@ def run_by_hand(operator: Operator) -> None:
         assert found in operator.model.expected[LEDGER if kind == POD else FILES], found
         has_jobs = "jobs" in component(document, kind)["applications"][0]
         assert (operator.run("run", place, "--job", "tidy").code == 0) == has_jobs
-        runs = json.loads(operator.run("jobs", place, "--json", reads=True).stdout)
+        runs = json.loads(operator.run("job-runs", place, "--json", reads=True).stdout)
         migrations = [run for run in runs if run["job"] == "migrate"]
         assert all(earlier["ended"] <= later["started"] for earlier, later in pairwise(migrations)), migrations
 

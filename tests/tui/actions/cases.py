@@ -147,12 +147,12 @@ DECLARED = (
          Refused("has not been deployed yet: deploy it first", POD, never_deployed)),
     Case("restart-containers", HOST, ConfirmScreen, _act("docker", "restart-containers"), YES,
          Refused("docker has no applications", HOST, empty)),
+    Case("recreate-containers", HOST, ConfirmScreen, _act("docker", "recreate-containers"), YES,
+         Refused("docker has no applications", HOST, empty)),
     Case("rollback", POD, ConfirmScreen, _act("web", "rollback"), YES,
          Refused("has not been deployed yet: deploy it first", POD, never_deployed)),
     Case("rollback-keeping-data", HOST, ConfirmScreen, _act("docker", "rollback-keeping-data"), YES,
          Refused("is deploying", HOST, running)),
-    Case("recreate-containers", HOST, ConfirmScreen, _act("docker", "recreate-containers"), YES,
-         Refused("docker has no applications", HOST, empty)),
 )  # fmt: skip
 
 INTERACTIVE = (

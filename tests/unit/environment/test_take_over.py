@@ -16,7 +16,9 @@ from core.cli.environments.take_over import deploy_asking
 class Foreground:
     """Deploys once both machines were named."""
 
-    async def deploy(self, environment: str, out: object, taken: Collection[str], *choices: object) -> str:
+    async def deploy(
+        self, environment: str, out: object, taken: Collection[str], *choices: object, unchanged: bool
+    ) -> str:
         if {"one", "two"} <= {*taken}:
             return "deployed"
         raise AlreadyOwned({name: "somebody" for name in ("one", "two") if name not in taken})

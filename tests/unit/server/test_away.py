@@ -27,7 +27,7 @@ LINES = [
     *("environments", "environments --json", "changes", "journal", "versions", "trash", "tokens", "login"),
     *(f"{name} site" for name in ("drafts", "plan", "deploy", "status", "endpoints", "history", "journal", "changes")),
     *(f"{name} site" for name in ("maintain", "send", "plans", "tasks")),
-    *(f"{name} site/alpha" for name in ("logs", "stats", "kubeconfig", "jobs")),
+    *(f"{name} site/alpha" for name in ("logs", "stats", "kubeconfig", "job-runs", "rollback")),
     "run site/web true",
     *(f"{name} site file" for name in ("backup", "export", "bundle")),
     *("up site.yaml --yes", "apply site.yaml", "catalogue add site redis", "action site/alpha scale-workers-up"),
@@ -40,7 +40,7 @@ LINES = [
 
 WITHOUT_SERVER = {
     *("demo", "k9s", "completion", "schema", "help", "web", "catalogue", "catalogue show", "versions update"),
-    *("backups", "import", "image", "logout", "server", "simulator"),
+    *("backups", "compose", "import", "image", "logout", "server", "simulator"),
     # It needs a cloud before it asks the server.
     "orphans",
 }

@@ -80,7 +80,7 @@ def test_a_container_has_all_declared_fields() -> None:
 
 
 def test_undeclared_fields_are_left_to_kubernetes() -> None:
-    assert set(_container()) == {"name", "image", "ports", "lifecycle"}
+    assert set(_container()) == {"name", "image", "ports", "lifecycle", "startupProbe"}
 
 
 def test_every_kind_of_volume_is_mounted() -> None:

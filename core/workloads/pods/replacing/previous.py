@@ -12,6 +12,7 @@ import msgspec
 from core.engine.step import Report
 from core.kube.client.api import Object
 from core.kube.rows import AnyRow
+from core.support.decodable import decodable
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import apply_owned, labels_of
 from core.workloads.pods.publishing import RESOURCES as PUBLISHING
@@ -56,7 +57,7 @@ class PreviousObjects:
             return []
         parts = [first, *[await self._part(number) for number in range(1, int(labels_of(first)[PREVIOUS]))]]
         packed = b"".join(base64.b64decode(part["data"]["objects"]) for part in parts if part)
-        return msgspec.json.decode(zlib.decompress(packed), type=list[dict[str, Any]])
+        return msgspec.json.decode(zlib.decompress(packed), type=decodable(list[dict[str, Any]]))
 
     async def delete(self) -> None:
         cluster = await self._context.cluster()
@@ -64,8 +65,10 @@ class PreviousObjects:
             await cluster.delete(self._context.path("v1", "secrets", metadata.name), uid=metadata.uid)
 
     async def restore_companions(self, report: Report) -> None:
-        """Make the Services, Ingresses, Secrets and ConfigMaps what they were."""
-        cluster, former = await self._context.cluster(), {_key(each): each for each in (await self.read())[1:]}
+        """Make the Services, Ingresses, Secrets and ConfigMaps what they were. Without a copy, none has changed."""
+        if not (kept := await self.read()):
+            return
+        cluster, former = await self._context.cluster(), {_key(each): each for each in kept[1:]}
         live = {_key(each): each for each in await self._companions()}
         for kind, name in live.keys() - former.keys():
             await cluster.delete(self._context.path(*_COMPANIONS[kind], name))

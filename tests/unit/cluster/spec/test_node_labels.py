@@ -32,7 +32,7 @@ def test_only_what_was_declared_before_is_removed() -> None:
     node = live(POOL, {"mine": "1", "tier": "slow"}, NOT_READY, {"key": "mine", "effect": "NoExecute"})
     changes, patch = label_changes(cluster(), POOL, node)
     assert [change.after for change in changes] == [
-        "label tier=fast", "label topology.kubernetes.io/zone=b",
+        "label tier=fast", "label gondolier.io/pool=gpu", "label topology.kubernetes.io/zone=b",
         "taints: node.kubernetes.io/not-ready:NoSchedule, mine:NoExecute, gpu=true:NoSchedule",
     ]  # fmt: skip
     after = merged(node, patch)
