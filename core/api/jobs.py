@@ -27,6 +27,11 @@ class JobRun:
     detail: str = ""
 
     @property
+    def is_command(self) -> bool:
+        """Whether `gondolier run` has started it with a command; no declared job may have that name."""
+        return self.job == "run"
+
+    @property
     def has_failed(self) -> bool:
         return self.state in ("failed", "timed out")
 

@@ -9,7 +9,6 @@ from typing import ClassVar
 from textual.binding import Binding, BindingType
 
 from core.api.jobs import JobRequest, JobRun
-from core.model.schema.container import COMMANDS
 from tui.dialogs.text import TextScreen
 from tui.lifecycle.asking import confirm
 from tui.lifecycle.list_page import ListPage, Row, text_column, time_column
@@ -67,7 +66,7 @@ class JobsScreen(ListPage[JobRun], inherit_bindings=True):
         self.app.push_screen(TextScreen(self.shared, f"log of {run.name}", read, interval=interval))
 
     async def _run_again(self, run: JobRun) -> None:
-        if run.job == COMMANDS:
+        if run.is_command:
             self.show_notice("this was a command, not a job of the document", "unknown")
         elif await confirm(self, f"Run job {run.job} of {run.application}?", "It gets the running version.", "Run"):
             await self.carry_out(self._start(run))

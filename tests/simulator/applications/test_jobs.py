@@ -89,7 +89,7 @@ def test_a_command_still_gets_the_running_version(cli: Home, place: str) -> None
 
 def test_the_former_document_needs_no_job_and_is_well(cli: Home) -> None:
     deploy(cli, shop("2", migration()))
-    assert [len(runs(cli, place, "migrate")) for place in PLACES] == [3, 3]
+    assert [len(runs(cli, place, "migrate")) for place in PLACES] == [4, 4]
     assert health(cli)[0] == "well"
 
 

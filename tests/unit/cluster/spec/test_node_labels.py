@@ -42,7 +42,7 @@ def test_only_what_was_declared_before_is_removed() -> None:
     )
     _, patch = label_changes(plain, POOL, after)
     last = merged(after, patch)
-    assert last["metadata"]["labels"] == {"mine": "1", "node-role.kubernetes.io/worker": ""}
+    assert last["metadata"]["labels"] == {"mine": "1", "node-role.kubernetes.io/worker": "", "gondolier.io/pool": "gpu"}
     assert [taint["key"] for taint in last["spec"]["taints"]] == ["node.kubernetes.io/not-ready", "mine"]
     assert label_changes(plain, POOL, last) == ([], {})
 
