@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from core.api.status import EndpointStatus
 from core.api.views import Reachability
-from core.model.schema.strings import is_address
 from core.support.visitor import SILENT, Request, ask_all
 
 _TIMEOUT_SECONDS = 3.0
@@ -19,7 +18,7 @@ async def reachability(endpoint: EndpointStatus) -> Reachability:
         return Reachability(None, None, _INTERNAL_SCOPES[endpoint.scope])
     if endpoint.protocol.lower() != "tcp":
         return Reachability(None, None, "UDP is not checked")
-    if endpoint.simulated and not is_address(endpoint.address):
+    if endpoint.simulated and not endpoint.address.startswith("127."):
         return Reachability(None, None, "the name is simulated: ask a gateway for it")
     (answer,) = await ask_all([Request(endpoint.address, endpoint.port, timeout=_TIMEOUT_SECONDS)])
     if answer.error:

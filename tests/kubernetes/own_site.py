@@ -32,6 +32,7 @@ class OwnSite:
         """The base image has `size` more bytes, of which compression saves about half, as it does for programs."""
         (self.folder / "site").mkdir(parents=True)
         (self.folder / "site/Dockerfile").write_text(_DOCKERFILE)
+        (self.folder / "site/foreign").write_text("FROM scratch\nCOPY version /\n")
         (self.folder / "large").write_text(random.Random(0).randbytes(size // 2).hex())
         # Buildah makes the layout's path the image's name, which the cache's is not fit for.
         (self.folder / "nginx").symlink_to(store.image_layout("nginx"))

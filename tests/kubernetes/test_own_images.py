@@ -43,8 +43,8 @@ def received(lab: Lab, machine: Entry) -> int:
 def test_versions_travel_by_their_layers(lab: Lab, site: OwnSite, rented: list[Entry], name: str) -> None:
     user, (first, second) = site.user(lab), rented
     site.write("one")
-    foreign = user.run("up", "--yes", site.document(name, lab.registry, first, platform="linux/arm64"), code=4)
-    assert "it has amd64" in foreign
+    foreign = site.document(name, lab.registry, first, dockerfile="foreign", platform="linux/arm64")
+    assert "it has amd64" in user.run("up", "--yes", foreign, code=4)
     user.run("up", "--yes", file := site.document(name, lab.registry, first))
     assert page(user, name).startswith(b"one") and "no changes" in user.run("up", "--yes", file)
 

@@ -46,9 +46,8 @@ class Builder:
             ):
                 output(line)
         except Trouble as trouble:
-            reason = trouble.what.partition("` failed with ")[2] or trouble.what
             fix = f"a folder that `{self.program} build` builds; {VARIABLE} chooses among {', '.join(_PROGRAMS)}"
-            raise Refusal(f"whose build has failed with {reason[-800:]}", fix=fix) from None
+            raise Refusal(f"whose build has failed with {_cause(trouble.what)}", fix=fix) from None
         return await self.identify(name)
 
     def _options(self, build: ImageBuild, folder: Path) -> Iterator[str]:
@@ -115,6 +114,12 @@ def _dockerfile(build: ImageBuild, folder: Path) -> Path:
     if file := next((folder / name for name in names if (folder / name).is_file()), None):
         return file
     raise Refusal(f"and {folder} has no {' or '.join(names)}", fix="a folder with one; `dockerfile` names another file")
+
+
+def _cause(failure: str) -> str:
+    """The exit status, and the last three lines that the builder has printed."""
+    status, colon, printed = (failure.partition("` failed with ")[2] or failure).partition(": ")
+    return status + colon + " / ".join(line[:300] for line in printed.split(" / ")[-3:])
 
 
 def _last_line(text: str) -> str:
