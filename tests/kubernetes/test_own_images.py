@@ -14,7 +14,7 @@ from tests.kubernetes.lab import Lab, public_url
 from tests.kubernetes.own_site import OwnSite
 from tests.kubernetes.steady_requests import Requests
 
-pytestmark = [pytest.mark.long, needs_buildah]
+pytestmark = [pytest.mark.long, pytest.mark.timeout(900), needs_buildah]
 
 
 @pytest.fixture(scope="module")
