@@ -155,7 +155,7 @@ def test_commands_have_the_variables_input_and_a_terminal(site: Site) -> None:
     words = ("run", site.place, "--", "django-admin")
     site.lab.run(*words, "createsuperuser", "--noinput", "--username=ada", "--email=ada@example.org")
     assert site.page()["users"] == ["ada"]
-    ended = piped(site.lab.environment, "print(6 * 7); raise SystemExit(3)", *words, "shell")
+    ended = piped(site.lab.environment, "print(6 * 7); raise SystemExit(3)", *words, "shell", "-c", "exec(input())")
     assert (ended.returncode, ended.stdout) == (3, "42\n"), ended.stderr
     status, shown = at_terminal(site.lab.environment, "tty; echo v$VERSION; exit 5\r", "run", site.place, "sh")
     assert (status, "/dev/pts/" in shown, "v1" in shown) == (5, True, True), shown
