@@ -52,6 +52,7 @@ def main() -> int:
         for name in [options.only] if options.only else ["pod", "host"]:
             with machines("far", Path(folder, name), f"{_NETWORK}.0/24", [name]) as entries:
                 _measure(lab, site, entries[name], options.mbits)
+                lab.run("abandon", name, "--yes")
     return 0
 
 
