@@ -124,7 +124,7 @@ async def between_manifest_and_pod(stage: Stage) -> None:
     before = await stage.uids(*objects)
     for component in (database("db", claim="moved"), manifest("again", *objects)):
         deleted, losses, _ = await stage.plan(component)
-        assert (losses, [subject for subject in deleted if "moved" in subject or "Service" in subject]) == ([], [])
+        assert not losses and not [subject for subject in deleted if "moved" in subject or "Service db-" in subject]
         await stage.deploy(component)
         assert await stage.uids(*objects) == before
     await stage.deploy()

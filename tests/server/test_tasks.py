@@ -57,9 +57,8 @@ def test_every_action_says_why_it_is_not_possible(server: Server, admin: Api) ->
     reason = offers["alpha", "", "scale-workers-down"]
     assert "at least one worker must stay" in reason
     assert admin("POST", f"{ALPHA}/actions/scale-workers-down", status=409)["message"] == reason
-    assert all(
-        "needs the role operate" in offer["reason"] for offer in server.caller("v", "view")("GET", f"{LAB}/actions")
-    )
+    for offer in server.caller("v", "view")("GET", f"{LAB}/actions"):
+        assert f"needs the role {'change' if offer['action'].startswith('rollback') else 'operate'}" in offer["reason"]
 
 
 def test_a_repeated_request_gets_the_same_task(server: Server, admin: Api) -> None:

@@ -47,11 +47,11 @@ async def test_an_unready_application_reports_its_log_without_secrets(
     secret = {"kind": "secret", "env": "LAB_WORD"}
     monkeypatch.setenv("LAB_WORD", "open-sesame")
     words = ["sh", "-c", "echo open-sesame is not my password; exit 1"]
-    bad = application("bad", image="busybox:1.36", command=words, env={"WORD": secret})
+    bad = application("new", image="busybox:1.36", command=words, env={"WORD": secret})
     outcome = await lab.deploy(document(host(ONE, bad)))
     assert not outcome.good
-    assert "application bad is not ready" in outcome.message
-    assert "bad: [hidden] is not my password" in outcome.message
+    assert "application new is not ready" in outcome.message
+    assert "new: [hidden] is not my password" in outcome.message
     assert "open-sesame" not in "\n".join(lab.report.texts)
     await lab.deployed_as(document(host(ONE)))
 
