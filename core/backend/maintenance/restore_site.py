@@ -20,6 +20,7 @@ from core.environment.restore.machines import (
 )
 from core.store.documents import parse_stored
 from core.store.drafts import Draft
+from core.store.images.keeping import with_deployed_images
 from core.store.surroundings import use_copies
 from core.support.errors import Refusal, Trouble
 
@@ -44,6 +45,9 @@ async def open_site(records: Records, source: RestoreSource, *, onto_draft: bool
     """Observe the environment without the machines that are given up. Raises `Refusal` if a needed one is silent."""
     name = source.environment
     draft = await _chosen_draft(records, name, required=onto_draft)
+    if draft:
+        # A folder may have work in progress, which must not meet the data because a machine was lost.
+        draft = replace(draft, document=with_deployed_images(records.store, name, draft.document))
     text = draft.document if draft else present_document(records, name)
     async with records.context(parse_stored(text, name)) as context:
         context.keep_as_installed(rebuild=True)

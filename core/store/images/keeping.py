@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from core.model.attachments.content import Image
 from core.model.attachments.images import ImageConfig, is_own, key_of, own_name, parse_config, source_of, tag_of
+from core.model.attachments.pinning import with_digests
 from core.model.schema.declaration import Declaration
 from core.store.documents import parse_stored
 from core.store.images.layers import Layer, Layers, is_past_grace
@@ -53,6 +54,18 @@ def declared_images(declared: Declaration) -> dict[str, str]:
         if is_own(image):
             images[f"{component.name}/{application.name}"] = image
     return images
+
+
+def with_deployed_images(store: Store, environment: str, document: str) -> str:
+    """A document with those images of the deployed one that have the same sources, as far as they are kept."""
+    declared, layers = parse_stored(document, environment), layers_of(store, environment)
+    deployed = next(_readable(environment, [store.environments.require(environment).document or ""]), declared)
+    digests = dict(declared.attachments)
+    for key, digest in deployed.attachments.items():
+        content = store.attachments.get(environment, digest) if key in digests else None
+        if isinstance(content, Image) and not layers.missing(parse_config(content.config).layers):
+            digests[key] = digest
+    return with_digests(document, declared, digests)
 
 
 def recorded_images(store: Store, environment: str) -> Mapping[str, list[str]]:

@@ -134,14 +134,25 @@ def test_a_roll_back_needs_no_archive(home: Home) -> None:
 
 
 def test_a_backup_brings_the_images_to_new_machines_of_another_home(home: Home, tmp_path: Path) -> None:
-    home.run("backup", "lab", str(tmp_path / "lab.backup"))
+    home.run("backup", "lab", str(home.path / "lab.backup"))
     home.run("destroy", "lab", "--yes")
     assert layers(home) == []
     with home_at(tmp_path / "other") as other:
         other.environ["GONDOLIER_PASSPHRASE"] = home.environ["GONDOLIER_PASSPHRASE"]
-        report = other.run("restore", str(tmp_path / "lab.backup"), "--yes", "--verbose")
-        assert sent(report) == {"kube-2": 2, "box": 2}
+        report = other.run("restore", str(home.path / "lab.backup"), "--yes", "--verbose")
+        # The cluster's snapshot may have pods of the version before.
+        assert sorted(SENT.findall(report)) == [("box", "2"), ("kube-2", "1"), ("kube-2", "2")]
         other.run("status", "lab", "--check")
+
+
+def test_a_restore_onto_a_document_starts_nothing_that_was_never_deployed(home: Home, tmp_path: Path) -> None:
+    write_version(home.path / "shop.tar", "unreleased")
+    with home_at(tmp_path / "other") as other:
+        other.environ["GONDOLIER_PASSPHRASE"] = home.environ["GONDOLIER_PASSPHRASE"]
+        document = str(home.path / "lab.yaml")
+        other.run("restore", str(home.path / "lab.backup"), "--yes", "--document", document)
+        assert other.json("plan", "lab") == []
+        assert sent(other.run("up", "--yes", "--verbose", document)) == {"kube-2": 1, "box": 1}
 
 
 def test_the_trash_has_kept_them(home: Home) -> None:
