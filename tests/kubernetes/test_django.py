@@ -109,20 +109,15 @@ class Site:
         return str(self.lab.json("status", NAME)["health"])
 
     @contextmanager
-    def visited(self, *, is_replaced: bool = False, crashes: int = 0) -> Iterator[None]:
-        """No request fails, but one that a replica has accepted when it `crashes`: no proxy may repeat it.
-
-        Only a Docker host has a gap, when a good version takes over the published port.
-        """
+    def visited(self, *, crashes: int = 0) -> Iterator[None]:
+        """No request fails, but one that a replica has accepted when it `crashes`: no proxy may repeat it."""
         (requests := Requests(self.url)).start()
         try:
             yield
             time.sleep(2)
         finally:
             requests.finish()
-        gaps = sum(later - earlier > 1 for earlier, later in pairwise(requests.numbers))
-        assert requests.numbers[0] == 1
-        assert gaps <= 1 if is_replaced and not self.is_cluster else len(requests.failures) <= crashes
+        assert requests.numbers and len(requests.failures) <= crashes
         assert not (crashes and any("refused" in text or "timed out" in text for text in requests.failures))
 
 
@@ -164,7 +159,7 @@ def test_commands_have_the_variables_input_and_a_terminal(site: Site) -> None:
 
 
 def test_a_good_version(site: Site) -> None:
-    with site.visited(is_replaced=True):
+    with site.visited():
         assert "Applying shop.step0... OK" in site.up(site.write("2", GOOD))
     assert site.page() == {"version": "2", "users": ["ada"], "done": []}
 
@@ -192,7 +187,7 @@ def test_a_missing_image(site: Site) -> None:
 
 def test_a_deployment_that_is_killed_during_its_migration(site: Site) -> None:
     file, before = site.write("6", GOOD, slow(1)), {run["name"] for run in site.runs("migrate")}
-    with site.visited(is_replaced=True):
+    with site.visited():
         site.lab.kill_when(("up", file, "--yes"), "job migrate of shop started")
         site.up(file)
     assert [run["state"] for run in site.runs("migrate") if run["name"] not in before] == ["succeeded"]
@@ -200,16 +195,19 @@ def test_a_deployment_that_is_killed_during_its_migration(site: Site) -> None:
 
 
 def test_another_version_after_a_killed_deployment(site: Site) -> None:
-    with site.visited(is_replaced=True):
+    with site.visited():
         site.lab.kill_when(("up", site.write("7", GOOD, slow(1), slow(2)), "--yes"), "job migrate of shop started")
         site.up(site.write("8", GOOD, slow(1), slow(2), slow(3)))
     assert site.page() == {"version": "8", "users": ["ada"], "done": [1, 2, 3]}
 
 
 def test_a_deployment_that_is_killed_while_it_watches(site: Site) -> None:
+    """On a Docker host, also while a second container answers for the application's own."""
     file = site.write("9", GOOD, slow(1), slow(2), slow(3))
-    with site.visited(is_replaced=True):
-        site.lab.kill_when(("up", file, "--yes"), "and is watched for")
+    moments = ["and is watched for", *(() if site.is_cluster else ("has the clients", "container shop stopped"))]
+    with site.visited():
+        for moment in moments:
+            site.lab.kill_when(("up", file, "--yes"), moment)
         site.up(file)
     assert site.page()["version"] == "9"
     assert site.lab.plan(NAME) == []

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import urllib.request
 from collections.abc import Iterator
-from itertools import pairwise
 from pathlib import Path
 
 import pytest
@@ -57,8 +56,7 @@ def test_versions_travel_by_their_layers(lab: Lab, site: OwnSite, rented: list[E
     finally:
         requests.finish()
     assert page(user, name).startswith(b"two")
-    # A Docker host has one gap, in which the new container takes over the published port.
-    assert sum(later - earlier > 1 for earlier, later in pairwise(requests.numbers)) <= (name == "host")
+    assert not requests.failures
     assert received(user, first) - before < 5_000_000
 
     # The kubelet's and an administrator's clean-up leave what a roll-back needs, or it is sent again.

@@ -1,4 +1,4 @@
-"""The relay to the Docker engine for logins other than root."""
+"""The scripts beside the Docker engine: the one that opens its socket to a login other than root, and the hand-over."""
 
 from __future__ import annotations
 
@@ -27,3 +27,9 @@ async def relay(call: Call, text: str) -> int:
     finally:
         machine.ports.sockets.pop(path, None)
         machine.files.remove(path)
+
+
+@script(r"# Hands a container's published TCP ports over")
+async def hand_over(call: Call, text: str) -> int:
+    """Does nothing: simulated machines have no NAT, and their containers listen as soon as they start."""
+    return 0

@@ -168,9 +168,13 @@ def _port_to_await(application: Application) -> int | None:
 
 
 def beside(body: Configuration, address: str) -> Configuration:
-    """The body of a second container of an application, which no client finds: without ports, at another address."""
+    """The body of a second container of an application, which no client finds: it has another address.
+
+    Docker lets connections through only to published ports, so they are, under any number on the loopback address.
+    """
     network = {"EndpointsConfig": {labels.NETWORK: {"IPAMConfig": {"IPv4Address": address}}}}
-    host_config = body["HostConfig"] | {"PortBindings": {}}
+    ports = {port: [{"HostIp": "127.0.0.1", "HostPort": ""}] for port in body["HostConfig"]["PortBindings"]}
+    host_config = body["HostConfig"] | {"PortBindings": ports}
     # The network's DNS also answers for a host name (`buildEndpointDNSNames` in moby's container_operations.go).
     return body | {"Hostname": "", "HostConfig": host_config, "NetworkingConfig": network}
 

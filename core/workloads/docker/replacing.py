@@ -1,7 +1,8 @@
 """Replaces the version of an application on a Docker host.
 
 Only one container can have a published port or a writable volume. So the new version is tried out beside the running
-one without ports, if it writes to no volume. Then the old container stops, and stays until the new one has passed.
+one without clients, if it writes to no volume, and answers for it while the application's container is exchanged.
+The old container stays until the new one has passed.
 """
 
 from __future__ import annotations
@@ -25,6 +26,7 @@ from core.workloads.docker.applications import ContainerStep, find_placements
 from core.workloads.docker.configuration import container_name, external_probe
 from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.engine import Container
+from core.workloads.docker.handover import hand_back, hand_over
 from core.workloads.docker.readiness import MAX_RESTARTS, unready_reason
 from core.workloads.docker.volumes import writable_volumes
 from core.workloads.versions.copies import Volume
@@ -106,7 +108,10 @@ class Containers:
         """The container is its own copy."""
 
     async def try_out(self, report: Report) -> None:
-        await self._remove(labels.CANDIDATE)
+        # Otherwise the candidate of a killed deployment may be all that answers.
+        if not await self.serves():
+            return
+        await self._remove_candidate()
         if not (address := await self._address_beside()):
             return
         report(f"{self.title}: the new version is tried out beside the running one, which keeps the clients")
@@ -116,13 +121,31 @@ class Containers:
             raise _not_started(trouble) from None
         await self._judge(labels.CANDIDATE, self.watch, report)
         self.watch = Watch(0, MAX_RESTARTS)
+        await self._hand_over(report)
+
+    async def _hand_over(self, report: Report) -> None:
+        containers, details = await self._by_suffix(), await self._inspect(labels.CANDIDATE)
+        own, candidate = containers.get(""), containers.get(labels.CANDIDATE)
+        if not (own and candidate and details and "/tcp" in (ports := own.labels.get(labels.ALLOCATED, ""))):
+            return
+        obstacle = "they change" if ports != candidate.labels[labels.ALLOCATED] else ""
+        connection = await self._context.connect()
+        if obstacle := obstacle or await hand_over(connection, own, candidate, details["State"]["Pid"]):
+            report(f"{self.title}: its ports are closed until the new container is ready: {obstacle}", "warning")
+        else:
+            report(f"{self.title}: the new version has the clients")
+
+    async def _remove_candidate(self) -> None:
+        if candidate := await self._find(labels.CANDIDATE):
+            await hand_back(await self._context.connect(), candidate)
+            await self._remove(labels.CANDIDATE)
 
     async def _address_beside(self) -> str:
         """A free address for a second container; empty if there is none, or if two must not run at once."""
         application, host = self._application, self._context.host
         paths = (volume for volume in application.volumes.values() if isinstance(volume, HostPathVolume))
         has_host_path = any(not volume.read_only for volume in paths)
-        if application.writable_claims or has_host_path or not (self.watch.seconds and await self.serves()):
+        if application.writable_claims or has_host_path or not self.watch.seconds:
             return ""
         async with self._context.engine() as engine:
             placements = find_placements(self._context, await engine.containers(self._context.owner))
@@ -170,7 +193,7 @@ class Containers:
         return ""
 
     async def forget_previous(self) -> None:
-        await asyncio.gather(self._remove(labels.PREVIOUS), self._remove(labels.CANDIDATE))
+        await asyncio.gather(self._remove(labels.PREVIOUS), self._remove_candidate())
 
     async def _judge(self, suffix: str, watch: Watch, report: Report | None) -> None:
         """Return when a container has passed; without a `report`, it is not of the declared version."""
