@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 
@@ -73,14 +74,15 @@ class _MachineImages:
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         store, node = await self._store(), self.placement.node
-        missing = self._missing(await store.names())
+        present, held = await asyncio.gather(store.names(), store.holdings())
+        missing = self._missing(present)
         facts = self.context.facts.get(node.name) or await gather_host(await self.placement.owner.connect(node))
         for image in missing:
             refuse_architecture(image, node.name, facts.arch)
-        for image in missing:
-            archive = await _load(store, self._archive(image, await store.holdings()), report)
+        for number, image in enumerate(missing):
+            archive = await _load(store, self._archive(image, await store.holdings() if number else held), report)
             report(f"{node.name}: got {image.name}: {_amount(archive)}")
-        await self._remove_old(store, report)
+        await self._remove_old(store, present, report)
 
     async def _present(self) -> Collection[str] | None:
         """None if the machine or its runtime is not there yet; the steps of those say why."""
@@ -100,11 +102,11 @@ class _MachineImages:
         layers = layers_of(self.context.store, self.context.name).all()
         return ImageArchive(image.name, image.text, [layers[layer] for layer in image.config.layers], held)
 
-    async def _remove_old(self, store: ImageStore, report: Report) -> None:
+    async def _remove_old(self, store: ImageStore, present: Collection[str], report: Report) -> None:
         recorded = recorded_images(self.context.store, self.context.name).values()
         kept = {*self.placement.images, *self.earlier, *(name for names in recorded for name in names[:ON_MACHINES])}
         try:
-            if old := set(await store.names()) - kept:
+            if old := set(present) - kept:
                 await store.remove_unused(old)
         except Trouble as trouble:
             report(f"old images stay until the next one comes: {trouble}", "warning")

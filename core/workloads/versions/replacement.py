@@ -6,6 +6,7 @@ interrupted one goes on with it.
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
@@ -66,7 +67,7 @@ class Replacement:
 
     async def keep_running_version(self) -> None:
         """Make sure that the last good version is kept, before anything of it changes."""
-        installed, previous = await self.instances.installed(), await self.instances.previous()
+        installed, previous = await asyncio.gather(self.instances.installed(), self.instances.previous())
         if installed is None:
             return
         if previous is not None:
@@ -80,7 +81,7 @@ class Replacement:
 
     async def is_needed(self, desired: Installed) -> bool:
         """Whether there is another version to replace."""
-        present = await self.instances.installed(), await self.instances.previous()
+        present = await asyncio.gather(self.instances.installed(), self.instances.previous())
         return any(version and version.digest != desired.digest for version in present)
 
     @asynccontextmanager

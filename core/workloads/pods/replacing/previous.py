@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import base64
 import zlib
 from collections.abc import Sequence
@@ -79,13 +80,14 @@ class PreviousObjects:
                 report(f"{' '.join(key)} is as it was")
 
     async def _companions(self) -> list[Object]:
+        return [each for of_kind in await asyncio.gather(*map(self._of_kind, _COMPANIONS)) for each in of_kind]
+
+    async def _of_kind(self, kind: str) -> list[Object]:
         cluster, selector = await self._context.cluster(), self._context.tenant.selector(self._pod)
-        objects: list[Object] = []
-        for kind, (version, resource) in _COMPANIONS.items():
-            listed: Sequence[Object] = await cluster.list(self._context.path(version, resource), dict, labels=selector)
-            own = (each for each in listed if self._is_ours(labels_of(each)) and labels_of(each).keys() & _OF_VERSION)
-            objects += [_as_manifest(each | {"apiVersion": version, "kind": kind}) for each in own]
-        return objects
+        version, resource = _COMPANIONS[kind]
+        listed: Sequence[Object] = await cluster.list(self._context.path(version, resource), dict, labels=selector)
+        own = (each for each in listed if self._is_ours(labels_of(each)) and labels_of(each).keys() & _OF_VERSION)
+        return [_as_manifest(each | {"apiVersion": version, "kind": kind}) for each in own]
 
     async def _parts(self) -> list[AnyRow]:
         context = self._context

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 
 from core.engine.step import Report
 from core.kube.client.api import Object
@@ -81,12 +81,11 @@ class Replicas:
         return bool(new) and all(map(pod_ready, new)) and not restarts
 
     async def keep(self) -> None:
-        await self._end_trial()
-        if live := await self._live():
+        if live := await self._end_trial():
             await self._previous.write(live)
 
     async def try_out(self, report: Report) -> None:
-        live, desired = await self._live(), await self._desired()
+        live, desired = await self._live_and_desired()
         if live is None or self._runs_beside(live) or _images(desired) <= _images(live):
             return
         cluster = await self._context.cluster()
@@ -101,7 +100,7 @@ class Replicas:
             raise BadVersion("image not available", sorted(set(filter(None, problems))), fix=IMAGE_FIX)
 
     async def start(self, report: Report) -> None:
-        live, desired = await self._live(), await self._desired()
+        live, desired = await self._live_and_desired()
         digest, is_beside = _digest(desired), live is not None and self._runs_beside(live)
         if live is not None and live["kind"] == _CONTROLLER and not is_beside and _digest(live) != digest:
             await self.stop(report)
@@ -129,11 +128,13 @@ class Replicas:
         strategy = spec["strategy"] | ({} if spec["strategy"]["type"] == RECREATE else {"rollingUpdate": rolling})
         return desired | {"spec": spec | {"minReadySeconds": self._seconds, "strategy": strategy}}
 
-    async def _end_trial(self) -> None:
-        """Replicas that scaling or a drain creates later count as soon as they are ready."""
+    async def _end_trial(self) -> Object | None:
+        """Replicas that scaling or a drain creates later count as soon as they are ready. Returns the workload."""
         live = await self._live()
-        if live is not None and live["kind"] == "Deployment" and live["spec"].get("minReadySeconds"):
-            await self._patch(live, {"minReadySeconds": None, "strategy": {"rollingUpdate": None}})
+        if live is None or live["kind"] != "Deployment" or not live["spec"].get("minReadySeconds"):
+            return live
+        await self._patch(live, {"minReadySeconds": None, "strategy": {"rollingUpdate": None}})
+        return await self._live()
 
     async def stop(self, report: Report) -> None:
         """End all replicas, and wait until they are gone."""
@@ -228,13 +229,15 @@ class Replicas:
         return workload_path(kind, self._context.tenant.namespace, self._pod.name)
 
     async def _live(self) -> Object | None:
-        live = await self._workload.live()
+        return self._chosen(await self._workload.live())
+
+    def _chosen(self, live: Mapping[str, Object]) -> Object | None:
         return live.get(self._pod.effective_workload) or next(iter(live.values()), None)
 
-    async def _desired(self) -> Manifest:
-        desired = self._workload.desired(await self._workload.live(), generate=True)
+    async def _live_and_desired(self) -> tuple[Object | None, Manifest]:
+        desired = self._workload.desired(live := await self._workload.live(), generate=True)
         assert desired is not None, "a pod without applications has no version"
-        return desired
+        return self._chosen(live), desired
 
     async def _pods(self) -> Sequence[PodRow]:
         path, labels = self._context.path("v1", "pods"), self._context.tenant.selector(self._pod.name)
