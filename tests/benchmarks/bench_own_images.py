@@ -80,30 +80,33 @@ def _without_changes(title: str, lab: Lab, file: str) -> None:
 
 
 def _new_version(title: str, site: OwnSite, url: str, ship: Callable[[], object]) -> None:
-    """The clock starts when the build has ended; `up` repeats it from the cache, and that counts."""
+    """`ship` builds the image, and the clock starts when that has ended."""
     site.write(title)
-    site.buildah("build", "--layers", "--quiet", "--tag", "localhost/by-hand", str(site.folder / "site"))
     requests, answered, done = Requests(url), list[float](), threading.Event()
     watcher = threading.Thread(target=_watch, args=(url, title.encode(), answered, done), daemon=True)
-    before, started = carried_bytes(), time.perf_counter()
+    before, started = carried_bytes(), time.time()
     requests.start()
     watcher.start()
     try:
         ship()
-        ended = time.perf_counter()
+        ended = time.time()
         watcher.join(30)
     finally:
         done.set()
         requests.finish()
     assert answered, "the new version has never answered"
-    figures = f"{(carried_bytes() - before) / 1e6:6.2f} MB, answers after {answered[0] - started:.1f} s"
-    print(f"{title:36} {figures}, ends after {ended - started:.1f} s, {len(requests.failures)} requests failed")
+    there, back = ((after - first) / 1e6 for first, after in zip(before, carried_bytes(), strict=True))
+    built = site.last_build
+    times = (
+        f"built in {built - started:.1f} s, answers {answered[0] - built:.1f} s and ends {ended - built:.1f} s later"
+    )
+    print(f"{title:36} {there:6.2f} MB there, {back:.2f} back; {times}; {len(requests.failures)} requests failed")
 
 
 def _watch(url: str, beginning: bytes, answered: list[float], done: threading.Event) -> None:
     while not (answered or done.wait(0.05)):
         with suppress(OSError), urllib.request.urlopen(url, timeout=2) as answer:
-            answered += [time.perf_counter()] if answer.read().startswith(beginning) else []
+            answered += [time.time()] if answer.read().startswith(beginning) else []
 
 
 def _by_hand(site: OwnSite, machine: Entry, lab: Lab) -> None:
@@ -111,8 +114,9 @@ def _by_hand(site: OwnSite, machine: Entry, lab: Lab) -> None:
     lab.shell(machine, "docker version")
     ssh = ["ssh", "-o", f"UserKnownHostsFile={lab.home / 'known_hosts'}", "-i", str(machine["key_file"])]
     start = f"docker load && docker rm -f by-hand; docker run -d --name by-hand -p {_BY_HAND_PORT}:80 by-hand:latest"
+    build = f"buildah build --layers --quiet --tag localhost/by-hand {shlex.quote(str(site.folder / 'site'))}"
     save = "buildah push --quiet localhost/by-hand docker-archive:/dev/stdout:by-hand:latest"
-    script = f"{save} | {shlex.join([*ssh, '-l', 'root', str(machine['address']), start])}"
+    script = f"{build} && {save} | {shlex.join([*ssh, '-l', 'root', str(machine['address']), start])}"
 
     def ship(*enter: str) -> None:
         subprocess.run([*enter, "sh", "-c", script], env=os.environ | site.variables, check=True, capture_output=True)

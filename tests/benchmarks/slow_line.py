@@ -55,9 +55,10 @@ def bridge_of(network: str) -> str:
     return str(json.loads(routes.stdout)[0]["dev"])
 
 
-def carried_bytes() -> int:
-    """The bytes of all frames that have crossed the line, in both directions."""
-    return sum(int(Path(f"/sys/class/net/{_FAR}/statistics/{way}_bytes").read_text()) for way in ("rx", "tx"))
+def carried_bytes() -> tuple[int, int]:
+    """The bytes of all frames that have crossed the line: to the machines, and back."""
+    there, back = (int(Path(f"/sys/class/net/{_FAR}/statistics/{way}_bytes").read_text()) for way in ("rx", "tx"))
+    return there, back
 
 
 def _ip(*words: str) -> None:

@@ -28,6 +28,11 @@ class OwnSite:
     def variables(self) -> dict[str, str]:
         return buildah_variables(self.folder / "buildah", "overlay")
 
+    @property
+    def last_build(self) -> float:
+        """The time at which Buildah has last added an image or a name to its list."""
+        return (self.folder / "buildah/root/overlay-images/images.json").stat().st_mtime
+
     def prepare(self, size: int) -> None:
         """The base image has `size` more bytes, of which compression saves about half, as it does for programs."""
         (self.folder / "site").mkdir(parents=True)
