@@ -38,7 +38,7 @@ class EarlyProbes:
             self._differing.add(step.id)
             return None
         try:
-            changes = await step.probe()
+            changes = () if step.settled else await step.probe()
         except Exception:
             self._differing.add(step.id)
             raise

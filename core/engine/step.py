@@ -74,7 +74,8 @@ class Step:
     have succeeded. If it has nothing to change, it does not wait for them. `advice` returns warnings about the changes;
     only plans call it. `losses` returns what applying the step now would lose permanently; like a probe it changes
     nothing. It is called only if the probe has found changes, and raises if it cannot determine them. `removes` marks
-    a step that exists only to remove something: if its probe fails, its losses count as unknown.
+    a step that exists only to remove something: if its probe fails, its losses count as unknown. A step is `settled` if
+    a plan has just found no changes for it: a run probes it only after one of its dependencies has changed something.
     """
 
     id: str
@@ -92,6 +93,7 @@ class Step:
     advice: Advice | None = None
     losses: Losses | None = None
     removes: bool = False
+    settled: bool = False
 
     @property
     def dependencies(self) -> frozenset[str]:

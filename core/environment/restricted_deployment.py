@@ -15,7 +15,7 @@ from core.cluster.spec.versions import ROLLING_BACK, recorded_versions
 from core.engine.changes import summarise
 from core.engine.plan import describe_error
 from core.engine.step import Change, Report, Step
-from core.model.phases import Phase, Trait
+from core.model.phases import Phase, Stage, Trait
 from core.providers.base import CloudMachine
 from core.store.store import Store
 from core.support.errors import Refusal, Transient, Trouble
@@ -137,13 +137,15 @@ def only_warning(environment: str, steps: Sequence[Step], ids: Collection[str] |
     return leave_to_deploy(environment, Restriction(changing=frozenset(Phase)), steps, chosen)
 
 
-def without_probes(steps: Sequence[Step]) -> list[Step]:
-    """The steps, of which none finds or changes anything."""
+def after_plan(planned: Collection[str], steps: Sequence[Step]) -> list[Step]:
+    """The steps of a run whose plan has just had those with these ids.
 
-    async def nothing() -> Sequence[Change]:
-        return ()
-
-    return [replace(step, probe=nothing, losses=None, removes=False) for step in steps]
+    If it had none, all are settled. If it changes only applications, what they run on is.
+    """
+    of_applications = {step.id for step in steps if step.phase.stage is Stage.APPLICATIONS}
+    if not of_applications.issuperset(planned):
+        return list(steps)
+    return [replace(step, settled=not (planned and step.id in of_applications)) for step in steps]
 
 
 async def _probe_change(restriction: Restriction, left: set[str], step: Step) -> Sequence[Change]:

@@ -40,11 +40,11 @@ class ForegroundApi(Protocol):
         consent: Consent = CONSENT_NOT_REQUIRED,
         only: Collection[str] = (),
         *,
-        unchanged: bool = False,
+        planned: Collection[str] | None = None,
     ) -> Outcome:
         """Deploy the draft, or the deployed document again; `only` are the nodes that an upgrade takes first.
 
-        `unchanged` says that the caller's plan has just had no steps, so that the run need not probe them again.
+        `planned` are the ids of the steps in a plan that was made just now, so that the run need not probe all again.
 
         Raises:
             AlreadyOwned: machines belong to somebody else, and `take_over` does not name them.

@@ -39,7 +39,7 @@ from core.environment.costs.witness import Visitors
 from core.environment.machine_ownership import foreign_owners, refuse_destruction, refuse_foreign_machines
 from core.environment.plan.preflight import refuse_early
 from core.environment.plan.staged_upgrade import choose_nodes
-from core.environment.restricted_deployment import without_probes
+from core.environment.restricted_deployment import after_plan
 from core.environment.runs import (
     LIVE,
     REPLACE,
@@ -87,7 +87,7 @@ class ForegroundRuns:
         consent: Consent = CONSENT_NOT_REQUIRED,
         only: Collection[str] = (),
         *,
-        unchanged: bool = False,
+        planned: Collection[str] | None = None,
     ) -> Outcome:
         """Deploy the draft, or the deployed document again."""
         records = self._records
@@ -97,9 +97,11 @@ class ForegroundRuns:
             try:
                 async with records.context(desired, take_over=take_over) as context:
                     await choose_nodes(context, only)
-                    if unchanged and _is_deployed(context, text):
-                        context.limit = without_probes
-                        return await self.execute(context, deployment(context, text, draft, base=base), printer, entry)
+                    if planned is not None and (deployed := _ready_document(context)):
+                        context.limit = partial(after_plan, planned)
+                        if not planned and deployed == text:
+                            run = deployment(context, text, draft, base=base)
+                            return await self.execute(context, run, printer, entry)
                     await refuse_early(context)
                     run = deployment(context, text, draft, base=base)
                     return await self.execute(
@@ -270,9 +272,10 @@ class ForegroundRuns:
         return outcome
 
 
-def _is_deployed(context: EnvironmentContext, text: str) -> bool:
+def _ready_document(context: EnvironmentContext) -> str | None:
+    """The deployed document, if its deployment has succeeded."""
     record = context.record_at_opening
-    return record is not None and (record.document, record.status) == (text, "ready")
+    return record.document if record is not None and record.status == "ready" else None
 
 
 def _report_after_run(printer: Printer, text: str, level: Level = "info") -> None:

@@ -92,22 +92,22 @@ def up(
     if not (yes or at_terminal()):
         stop(WRONG_USAGE, "no terminal to ask whether to deploy: use --yes, or `gondolier apply` and `gondolier plan`")
     propose = partial(_propose, document=document, take_over=take_over, asking=not yes, as_json=as_json)
-    planned, unchanged = run(propose, local=local)
+    state, planned = run(propose, local=local)
 
     async def deploy(backend: BackendApi, out: Printer) -> Outcome:
-        await _require_unchanged(backend, planned)
+        await _require_unchanged(backend, state)
         consent = Consent(frozenset(accepted))
-        return await deploy_asking(backend, planned.environment, take_over, out, consent, unchanged=unchanged)
+        return await deploy_asking(backend, state.environment, take_over, out, consent, planned=planned)
 
     run_foreground(deploy, as_json=as_json, local=local)
 
 
 async def _propose(
     backend: BackendApi, document: NamedDocument, take_over: Sequence[str], *, asking: bool, as_json: bool
-) -> tuple[DocumentState, bool]:
+) -> tuple[DocumentState, list[str] | None]:
     """Save the draft, show its plan and get the user's approval.
 
-    Returns the state that the plan is about, and whether that is deployed and needs no step.
+    Returns the state that the plan is about, and the ids of its steps, unless it has waited for an answer.
     """
     environment = document.environment
     await backend.foreground.check_deployable(environment)
@@ -116,10 +116,10 @@ async def _propose(
     state = await backend.documents.state(environment)
     plan = await backend.plans.deployment(environment, take_over)
     _print_proposal(record, plan, as_json=as_json)
-    unchanged = not plan.steps and state.text == state.deployed
-    if asking and not unchanged:
+    if asking and (plan.steps or state.text != state.deployed):
         await _require_approval(environment)
-    return state, unchanged
+        return state, None
+    return state, [step.id for step in plan.steps]
 
 
 def _print_proposal(record: dict[str, Any], plan: Plan, *, as_json: bool) -> None:

@@ -34,7 +34,7 @@ async def deploy_asking(
     consent: Consent = CONSENT_NOT_REQUIRED,
     *,
     only: Collection[str] = (),
-    unchanged: bool = False,
+    planned: Collection[str] | None = None,
 ) -> Outcome:
     """Deploy; at a terminal, ask for the names of machines to take over.
 
@@ -42,7 +42,7 @@ async def deploy_asking(
         AlreadyOwned: machines belong to somebody else, and were not named.
     """
     try:
-        return await backend.foreground.deploy(environment, out, take_over, consent, only, unchanged=unchanged)
+        return await backend.foreground.deploy(environment, out, take_over, consent, only, planned=planned)
     except AlreadyOwned as refused:
         if not at_terminal():
             raise

@@ -134,7 +134,7 @@ class ServerForeground:
         consent: Consent = CONSENT_NOT_REQUIRED,
         only: Collection[str] = (),
         *,
-        unchanged: bool = False,
+        planned: Collection[str] | None = None,
     ) -> Outcome:
         """A server always probes again, because its task may wait in the queue."""
         await refuse_guarded(self._client, "deploy", environment)

@@ -4,9 +4,13 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from dataclasses import replace
+
+import pytest
 
 from core.engine.run import RunRequest
 from core.engine.step import Change, Report, Step
+from core.environment.restricted_deployment import after_plan
 from core.model.phases import Phase
 from core.store import Store
 from tests.unit.engine.doubles import Act, Time, World, stage
@@ -78,3 +82,18 @@ def _discard(world: World, name: str) -> Act:
         world.made.discard(name)
 
     return act
+
+
+@pytest.mark.parametrize(
+    ("planned", "probed"),
+    [([], ""), (["pod"], "pod ports"), (["pod", "node"], "node pod ports"), (["gone"], "node pod ports")],
+)
+async def test_a_run_after_a_plan_probes_what_may_differ(
+    store: Store, world: World, planned: list[str], probed: str
+) -> None:
+    """The step of the ports is none of an application, but follows one."""
+    world.made = {"node", "pod", "ports"} - {*planned}
+    steps = [world.step("node"), replace(world.step("pod", "node"), phase=Phase.WORKLOAD), world.step("ports", "pod")]
+    await run(store, ORDER, [stage(*after_plan(planned, steps))])
+    assert {line.removeprefix("probe ") for line in world.log if line.startswith("probe")} == {*probed.split()}
+    assert world.made == {"node", "pod", "ports"}
