@@ -27,6 +27,10 @@ _PROGRAMS = (("docker", "compose"), ("docker-compose",))
 _UNSET = re.compile(r'The \\?"(\w+)\\?" variable is not set')
 """Source: compose-spec/compose-go, template/template.go."""
 
+_ECHO = re.compile(r"(?s)(in variable name|unterminated quoted value) .*")
+"""Compose repeats what it cannot read of `.env` or an `env_file`, passwords too (compose-go, dotenv/parser.go)."""
+
+_OTHER_ENCODING = re.compile(r"\\x00|UTF-8 octet|control characters are not allowed")
 _MAX_FOLDERS = 1000
 
 
@@ -42,7 +46,9 @@ async def read_project(files: Sequence[str]) -> tuple[Project, list[Note]]:
     command = (*await _program(), *(f"--file={path}" for path in paths), "config")
     parsed = await run(*command, "--format=json", check=False)
     if parsed.status:
-        raise Refusal(_complaint(parsed.stderr), where=files[-1], fix="`docker compose config` must accept it")
+        is_encoding = _OTHER_ENCODING.search(parsed.stderr)
+        fix = "save that file as UTF-8" if is_encoding else "`docker compose config` must accept it"
+        raise Refusal(_complaint(parsed.stderr), where=files[-1], fix=fix)
     profiles = (await run(*command, "--profiles")).stdout.split()
     project = project_of(parsed.stdout, paths[0].parent)
     return project, [*unset_variables(parsed.stderr), *_unused(project, profiles, paths)]
@@ -71,7 +77,7 @@ async def _program() -> tuple[str, ...]:
 def _complaint(output: str) -> str:
     lines = [line.strip() for line in output.splitlines() if "level=warning" not in line]
     unset = "".join(f"; {note.text}" for note in unset_variables(output))
-    return redact(" ".join(filter(None, lines)))[:600] + unset
+    return redact(_ECHO.sub(r"\1", " ".join(filter(None, lines))))[:600] + unset
 
 
 def unset_variables(output: str) -> Iterator[Note]:

@@ -111,6 +111,27 @@ def test_a_bad_file_is_refused_and_nothing_is_written(home: Home, content: str, 
     assert (cause in ended.stderr, ended.stdout, list(home.path.rglob("secrets"))) == (True, "", [])
 
 
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_a_file_from_windows_gives_the_same_document(home: Home, encoding: str) -> None:
+    plain = compose(home, "compose.yaml").stdout
+    Path("compose.yaml").write_text(COMPOSE, encoding=encoding, newline="\r\n")
+    assert compose(home, "compose.yaml").stdout == plain
+
+
+@pytest.mark.parametrize(
+    ("content", "cause"),
+    [
+        ("PASSWORD=c0rrect-h0rse\n".encode("utf-16"), "save that file as UTF-8"),
+        (b'PASSWORD="c0rrect-h0rse\n', "unterminated quoted value"),
+        (b"PASSWORD=\nc0rrect-h0rse!\n", "line 2: unexpected character"),
+    ],
+)
+def test_unreadable_variables_are_not_shown(home: Home, content: bytes, cause: str) -> None:
+    Path(".env").write_bytes(content)
+    said = compose(home, "compose.yaml", 4).stderr
+    assert (".env" in said, cause in said, "c0rrect" in said.replace("\\x00", "")) == (True, True, False)
+
+
 def test_the_only_published_port_gets_the_domain(home: Home) -> None:
     ports = applications(compose(home, "compose.yaml --domain Shop.Example.org").stdout)["web"]["ports"]
     assert [port for port in ports if "scope" in port] == [{"port": 80, "scope": "public", "host": "shop.example.org"}]
