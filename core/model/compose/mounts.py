@@ -15,7 +15,7 @@ from core.model.compose.dockerfile import copies
 from core.model.compose.names import label
 from core.model.compose.project import Data, LocalFile, Project, Service, Source, Target
 from core.model.host_data import is_system_path, is_within
-from core.model.schema.container_settings import MAX_FILE_BYTES, SHARED_MEMORY
+from core.model.schema.container_settings import MAX_FILE_BYTES, SHARED_MEMORY, account_ids
 
 CLAIM_SIZE = "10Gi"
 MAX_FILES = 50
@@ -27,6 +27,9 @@ _SETTINGS_FILE = re.compile(
     r"(\.(cfg|cnf|conf|crt|env|ini|js|json|key|pem|php|properties|py|sh|sql|toml|txt|xml|ya?ml)|file)$"
 )
 _DATA_FILE = re.compile(r"\.(db|log|sqlite3?)$|/acme\.json$")
+_SAVED_FILE = re.compile(r"\.(cfg|conf|ini|json|toml|xml|ya?ml)$")
+"""Settings and state that a program may save, if they lie among its data."""
+
 _DATA_FOLDER = re.compile(r"(?i)(data|db|database|uploads?|media|storage|logs?|backups?)$")
 _ONLY_READ = re.compile(r"/etc/|/docker-entrypoint|/usr/share/|/usr/local/etc/")
 _DEPENDENCIES = re.compile(r"/(node_modules|vendor|\.?venv|\.next|\.nuxt|\.angular|__pycache__|target|bin|obj|dist)$")
@@ -43,8 +46,9 @@ class Mounts:
     def convert(self, service: Service) -> None:
         service.fields |= {"volumes": {}, "files": {}}
         service.take("volumes"), service.take("volumes_from")
-        for mount in self._mounts(service):
+        for mount in (mounts := list(self._mounts(service))):
             self._convert_mount(service, mount, posixpath.normpath(mount["target"]))
+        _report_saved_files(service, mounts)
         for entry in service.take("tmpfs", ()):
             self._temporary(service, entry.partition(":")[0])
         for kind in ("secrets", "configs"):
@@ -63,6 +67,8 @@ class Mounts:
             yield mount | {"owner": service.key, "read_only": read_only or mount.get("read_only", False)}
 
     def _convert_mount(self, service: Service, mount: Data, path: str) -> None:
+        if (propagation := mount.get("bind", {}).get("propagation", "private")) not in ("private", "rprivate"):
+            service.note("left out", f"the propagation `{propagation}` of {path}: later mounts below it are not shared")
         if not path.startswith("/") or ":" in path:
             service.note("left out", f"the mount at {path}, which is no absolute path")
         elif mount["type"] == "tmpfs":
@@ -139,13 +145,14 @@ class Mounts:
         elif _DATA_FILE.search(path) and source.kind != "folder" and not mount["read_only"]:
             service.note("left out", f"{shown}, to which it writes: mount a claim at its folder")
         elif source.kind == "file":
-            self._files(service, mount["source"], path, source.files)
+            self._files(service, mount, path, source.files)
         else:
             self._folder(service, mount, path, source)
 
     def _folder(self, service: Service, mount: Data, path: str, source: Source) -> None:
         files = {name: file for name, file in source.files.items() if posixpath.basename(name) not in _PLACEHOLDERS}
         shown, is_data = self._target.relative(mount["source"]), _DATA_FOLDER.search(path) and not mount["read_only"]
+        is_written = not (mount["read_only"] or _ONLY_READ.search(f"{path}/"))
         if not (files or source.too_large):
             self._empty_folder(service, mount, path)
         elif not is_data and self._is_in_image(service, mount["source"], path):
@@ -155,9 +162,13 @@ class Mounts:
                 "left out", f"what is in {shown}: more than {MAX_FILES} files or 1 MiB need an image, or a copy"
             )
             self._empty_folder(service, mount, path)
+        elif is_data or (is_written and any(_DATA_FILE.search(f"/{name}") for name in files)):
+            # As `files`, data could not change in a pod, and each new container of a Docker host would reset it.
+            service.note("left out", f"the data in {shown}: copy it, or mount it with `:ro` if it is only read")
+            self._empty_folder(service, mount, path)
         else:
-            self._beneath_files(service, mount, path)
-            self._files(service, mount["source"], path, files)
+            self._beneath_files(service, mount, path, is_written=is_written)
+            self._files(service, mount, path, files)
 
     def _is_in_image(self, service: Service, source: str, path: str) -> bool:
         """Whether the image has a folder at that path, which is then mounted only to see changes at once."""
@@ -174,6 +185,10 @@ class Mounts:
             wanted = posixpath.relpath(source, self._project.folder)
             claim = self._claim(service, path, source, wanted.strip("./") or service.key, mount["read_only"])
             service.note("changed", f"{shown} is the claim {claim}")
+            owner = account_ids(service.fields.get("user", "root"))[0]
+            if owner and self._target.docker and not mount["read_only"]:
+                # The folder was this user's; Docker's new volume is root's, and one of `local-path` is everybody's.
+                service.fields["volumes"][path]["owner"] = owner
 
     def _shared_root(self, source: str) -> str:
         """The outermost of the empty folders that are mounted inside each other, which claims cannot be; or ""."""
@@ -184,24 +199,25 @@ class Mounts:
         root = min((other for other in empty if is_within(source, other)), key=len, default="")
         return root if root and any(other != root and is_within(other, root) for other in empty) else ""
 
-    def _beneath_files(self, service: Service, mount: Data, path: str) -> None:
+    def _beneath_files(self, service: Service, mount: Data, path: str, *, is_written: bool) -> None:
         """A mounted folder hides what the image has there, and keeps what is written to it."""
-        if not (mount["read_only"] or _ONLY_READ.search(f"{path}/")):
+        if is_written:
             self._empty_folder(service, mount, path)
         elif self._target.docker:
             service.note("changed", f"{path} also has the files that the image has there")
         else:
             service.fields["volumes"][path] = {"kind": "temporary"}
 
-    def _files(self, service: Service, source: str, path: str, files: Mapping[str, LocalFile]) -> None:
-        shown = self._target.relative(source)
+    def _files(self, service: Service, mount: Data, path: str, files: Mapping[str, LocalFile]) -> None:
+        shown = self._target.relative(source := mount["source"])
         if (size := service.file_bytes + sum(file.size for file in files.values())) > MAX_FILE_BYTES:
             service.note("left out", f"{shown}: an application's files have at most 1 MiB together")
             return
         service.file_bytes = size
         for name, file in sorted(files.items()):
             self._file(service, f"{source}/{name}".rstrip("/"), f"{path}/{name}".rstrip("/"), file)
-        service.note("changed", f"{path} has a copy of {shown}; what is written to its files is not kept")
+        writes = "; what is written to it is not kept" if self._target.docker else ", which cannot be written to"
+        service.note("changed", f"{path} has a copy of {shown}{'' if mount['read_only'] else writes}")
 
     def _file(self, service: Service, source: str, path: str, file: LocalFile) -> None:
         """Only a secret's file travels byte for byte, and is not stored with the document."""
@@ -236,6 +252,21 @@ class Mounts:
             service.fields["files"][path] = {"source": self._target.relative(source)}
         else:
             self._local(service, {"source": source, "read_only": True}, path)
+
+
+def _report_saved_files(service: Service, mounts: Sequence[Data]) -> None:
+    """Most writable mounts of files are only read, but less often those inside a writable volume."""
+    volumes = service.fields["volumes"].items()
+    lasting = [path for path, volume in volumes if volume["kind"] != "temporary" and not volume.get("read_only")]
+    writable = [
+        posixpath.normpath(each["target"]) for each in mounts if each["type"] == "bind" and not each["read_only"]
+    ]
+    files = [path for path in service.fields["files"] if _SAVED_FILE.search(path)]
+    for places in (lasting, writable):
+        files = [path for path in files if any(is_within(path, place) for place in places)]
+    if files:
+        shown = ", ".join(files[:3]) + ", …" * bool(files[3:])
+        service.note("left out", f"what it saves in {shown}: move that into the volume, or mount it with `:ro`")
 
 
 def drop_stored_secrets(service: Service) -> None:

@@ -93,3 +93,38 @@ def test_code_is_not_mounted_where_the_build_copies_it(folder: Path) -> None:
     assert result["web"]["ports"] == [{"port": 8000, "check": False}]
     hiding = {"web": {"build": build, "volumes": [{"type": "volume", "source": "code", "target": "/app"}]}}
     assert "the image's files in /app" in converted(hiding, folder).said("left out")
+
+
+@pytest.mark.parametrize("docker", [False, True])
+@pytest.mark.parametrize(("file", "path"), [("notes.txt", "/app/data"), ("rows.sqlite3", "/state")])
+def test_data_is_never_pinned_as_files(folder: Path, file: str, path: str, docker: bool) -> None:
+    write(folder, {f"kept/{file}": "yesterday"})
+    result = converted({"web": {"volumes": [bind(folder / "kept", path)]}}, folder, docker=docker)
+    assert ("files" in result["web"], result["web"]["volumes"][path]["kind"]) == (False, "claim")
+    assert "the data in kept" in result.said("left out")
+    reader = converted({"web": {"volumes": [bind(folder / "kept", path, read_only=True)]}}, folder, docker=docker)
+    assert (list(reader["web"]["files"]), reader.said("left out")) == ([f"{path}/{file}"], "")
+
+
+@pytest.mark.parametrize(
+    ("path", "read_only", "is_lost"),
+    [("/home/rules.yaml", False, True), ("/home/rules.yaml", True, False), ("/etc/rules.yaml", False, False)],
+)
+def test_settings_that_it_may_save_among_its_data_are_of_weight(
+    folder: Path, path: str, read_only: bool, is_lost: bool
+) -> None:
+    write(folder, {"rules.yaml": "[]"})
+    mounts = [bind(folder / "rules.yaml", path, read_only=read_only), {"type": "volume", "target": "/home"}]
+    result = converted({"web": {"volumes": mounts}}, folder)
+    assert (f"what it saves in {path}" in result.said("left out")) == is_lost
+    assert ("cannot be written to" in result.said("changed")) != read_only
+
+
+def test_a_users_folder_stays_writable_on_a_docker_host(folder: Path) -> None:
+    spec = {"user": "1000:50", "volumes": [bind(folder / "logs", "/logs")]}
+    assert converted({"web": spec}, folder, docker=True)["web"]["volumes"]["/logs"]["owner"] == 1000
+
+
+def test_a_mounts_propagation_is_of_weight() -> None:
+    mount = bind("/srv/remote", "/remote", bind={"propagation": "rshared"})
+    assert "`rshared` of /remote" in converted({"web": {"volumes": [mount]}}).said("left out")
