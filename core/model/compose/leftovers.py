@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
-from core.model.compose.project import Data, Service, Target, Weight
+from core.model.compose.project import ENGINES, Data, Service, Target, Weight
 
 _WITHOUT_EFFECT = frozenset(
     """annotations attach blkio_config cgroup_parent cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period
@@ -32,6 +32,10 @@ def report_leftovers(service: Service, project: Data, target: Target) -> None:
     _networks(service, project.get("networks", {}))
     _security(service)
     _surroundings(service, target)
+    _terminal(service)
+    _labels(service, project)
+    if not target.docker:
+        _needs_in_a_pod(service)
     keys = sorted(key for key in service.unread if service.spec[key] and not key.startswith("x-"))
     for key in (key for key in keys if key not in _WITHOUT_EFFECT):
         weight: Weight = "less strict" if key in _PROTECTIONS else "left out"
@@ -76,11 +80,34 @@ def _surroundings(service: Service, target: Target) -> None:
         "jobs"
     ):
         service.note("changed", f"`restart: {policy}`: it is restarted whenever it ends")
-    has_terminal = service.spec.get("tty") or service.spec.get("stdin_open")
-    if has_terminal and service.program in _SYSTEMS and len(service.words) < 2:
+    if (hostname := service.spec.get("hostname")) and (hostname != service.name or not target.docker):
+        service.note("changed", f"its own host name is not {hostname}")
+
+
+def _terminal(service: Service) -> None:
+    """A system's shell reads its terminal, and so does a program that has one and serves nothing."""
+    spec = service.spec
+    is_shell = (spec.get("tty") or spec.get("stdin_open")) and service.program in _SYSTEMS
+    serves = service.fields["ports"] or spec.get("restart") in ("always", "unless-stopped")
+    if (is_shell or (spec.get("stdin_open") and not serves)) and len(service.words) < 2:
         service.note("left out", "its terminal, without which its program ends")
-    if service.spec.get("hostname") and service.program == "rabbitmq" and not target.docker:
+
+
+def _labels(service: Service, project: Data) -> None:
+    """Proxies, updaters and schedulers take their orders from labels, which they read through the engine."""
+    labels = service.spec.get("labels") or ()
+    mounts = ((key, mount) for key, spec in project["services"].items() for mount in spec.get("volumes", ()))
+    readers = dict.fromkeys(key for key, mount in mounts if ENGINES.search(mount.get("source", "")))
+    if readers and service.take("labels"):
+        service.note("left out", f"`labels`, which {', '.join(readers)} may read")
+    if any(re.match(r"traefik\.http\.|caddy", label) for label in labels):
+        service.note("to do", "the routes and logins in its proxy's `labels` are not read: give a port a `host`")
+
+
+def _needs_in_a_pod(service: Service) -> None:
+    if service.spec.get("hostname") and service.program == "rabbitmq":
         # Source: the image's page, "Running the daemon".
         service.note("left out", "`hostname`, by which RabbitMQ finds its data: set RABBITMQ_NODENAME=rabbit@localhost")
-    if any(re.match(r"traefik\.http\.|caddy", label) for label in service.spec.get("labels") or ()):
-        service.note("to do", "the routes and logins in its proxy's `labels` are not read: give a port a `host`")
+    if service.program == "couchdb" and any(path.startswith("/opt/couchdb/") for path in service.fields["files"]):
+        # Source: github.com/apache/couchdb-docker, issues 80 and 274.
+        service.note("left out", "writing to its files, without which CouchDB does not start: put them into an image")

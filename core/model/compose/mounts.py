@@ -13,7 +13,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from core.model.checks.host_paths import is_permitted
 from core.model.compose.dockerfile import copies
 from core.model.compose.names import label
-from core.model.compose.project import Data, LocalFile, Project, Service, Source, Target
+from core.model.compose.project import ENGINES, Data, LocalFile, Project, Service, Source, Target
 from core.model.host_data import is_system_path, is_within
 from core.model.schema.container_settings import MAX_FILE_BYTES, SHARED_MEMORY, account_ids
 
@@ -22,7 +22,6 @@ MAX_FILES = 50
 """Of one mounted folder; more belong into an image."""
 
 _CLOCK = ("/etc/localtime", "/etc/timezone")
-_ENGINES = re.compile(r"(docker|podman)\.sock$|^/var/lib/docker\b")
 _SETTINGS_FILE = re.compile(
     r"(\.(cfg|cnf|conf|crt|env|ini|js|json|key|pem|php|properties|py|sh|sql|toml|txt|xml|ya?ml)|file)$"
 )
@@ -126,7 +125,7 @@ class Mounts:
     def _of_machine(self, service: Service, source: str, path: str, read_only: bool) -> None:
         if source in _CLOCK:
             service.note("changed", f"runs without the machine's {source}; TZ sets its time zone")
-        elif _ENGINES.search(source) and not self._target.docker:
+        elif ENGINES.search(source) and not self._target.docker:
             service.note("left out", f"{source}: only a Docker host has it")
         else:
             volume = {"kind": "host-path", "path": source}

@@ -44,7 +44,8 @@ def runs_once(service: Service, services: Sequence[Service]) -> bool:
     conditions = (other.spec.get("depends_on", {}).get(service.key, {}).get("condition") for other in services)
     stays = spec.get("restart") in ("always", "unless-stopped") or spec.get("ports") or spec.get("expose")
     program = (spec.get("entrypoint") or spec.get("command") or [""])[0]
-    is_script = spec.get("restart") == "no" and _SHELL.fullmatch(program) and "healthcheck" not in spec
+    policy = spec.get("restart") or spec.get("deploy", {}).get("restart_policy", {}).get("condition")
+    is_script = policy in ("no", "none") and _SHELL.fullmatch(program) and "healthcheck" not in spec
     return "service_completed_successfully" in conditions or bool(
         (_ONCE.search(service.key) or is_script) and not stays
     )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import posixpath
+import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Literal
@@ -11,6 +12,9 @@ Data = dict[str, Any]
 
 Weight = Literal["changed", "to do", "less strict", "left out"]
 """`left out` is what the application may not work without; `less strict` is a protection that it loses."""
+
+ENGINES = re.compile(r"(docker|podman)\.sock$|^/var/lib/docker\b")
+"""The paths through which a container reaches its engine."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -58,6 +58,9 @@ def test_a_probe_has_as_long_to_pass_as_the_health_check() -> None:
         ({"environment": {"DB": "host.docker.internal"}}, "left out", "host.docker.internal"),
         ({"deploy": {"resources": {"reservations": {"devices": [{"count": 1}]}}}}, "left out", "devices"),
         ({"expose": ["1000-60000/udp"]}, "left out", "from 1128 on"),
+        ({"stdin_open": True, "tty": True}, "left out", "its terminal"),
+        ({"stdin_open": True, "tty": True, "expose": ["80"]}, "changed", "`stdin_open`, `tty`"),
+        ({"hostname": "web"}, "changed", "its own host name is not web"),
         ({"read_only": True}, "less strict", "read_only"),
         ({"security_opt": ["no-new-privileges:true"]}, "less strict", "no-new-privileges"),
         ({"labels": {"traefik.http.routers.a.rule": "Host(`a`)"}}, "to do", "logins"),
@@ -161,3 +164,22 @@ def test_a_job_with_other_variables_gets_an_application_of_its_own() -> None:
     assert (result["web"]["after"], result["once"]["env"], result.said("left out")) == (["once"], {"A": "2"}, "")
     del once["entrypoint"]
     assert "once: the service, which runs once" in converted(services).said("left out")
+
+
+def test_a_script_that_deploy_does_not_restart_runs_once() -> None:
+    spec = {"entrypoint": ["sh", "-c", "true"], "deploy": {"restart_policy": {"condition": "none"}}}
+    assert "jobs" in converted({"token": spec})["token"]
+
+
+def test_labels_are_of_weight_beside_a_service_that_can_read_them() -> None:
+    services: dict[str, Spec] = {"web": {"labels": {"backup.every": "day"}}, "agent": {}}
+    assert not converted(services, docker=True).said("left out")
+    services["agent"]["volumes"] = [bind("/var/run/docker.sock", "/var/run/docker.sock")]
+    assert converted(services, docker=True).said("left out") == "web: `labels`, which agent may read"
+
+
+def test_couchdb_cannot_have_files_in_a_pod(tmp_path: Path) -> None:
+    write(tmp_path, {"a.ini": "[log]"})
+    services = {"db": {"image": "couchdb:3", "volumes": [bind(tmp_path / "a.ini", "/opt/couchdb/etc/local.ini")]}}
+    assert "CouchDB does not start" in converted(services, tmp_path).said("left out")
+    assert not converted(services, tmp_path, docker=True).said("left out")
