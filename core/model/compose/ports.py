@@ -34,10 +34,15 @@ _DATABASES = {
 }
 """Servers that only their siblings need, with the ports that they have by default."""
 
+_HELPERS = {"guacd": 4822, "immich-machine-learning": 3003}
+"""Servers whose clients have the port built in (guacamole-server's Dockerfile; immich-charts, values.yaml)."""
+
 _SCHEMES = {"http": 80, "https": 443, "ws": 80, "redis": 6379, "postgres": 5432, "postgresql": 5432, "mysql": 3306}
 _SCHEMES |= {"mongodb": 27017, "amqp": 5672, "nats": 4222, "ldap": 389}
 _EVERYWHERE = ("", "0.0.0.0", "::")
 _LOOPBACK = ("localhost", "127.0.0.1", "0.0.0.0")
+_PROBED = re.compile(rf"(?:{'|'.join(map(re.escape, _LOOPBACK))})(?:[ /]|\W{{1,4}}port\W{{1,3}})(\d{{2,5}})\b")
+"""A port that is not part of a URL: `nc -z localhost 80`, `/dev/tcp/localhost/80`, `{host: "localhost", port: 80}`."""
 
 
 def web_ports(project: Project) -> tuple[list[tuple[str, int]], list[tuple[str, int]]]:
@@ -147,6 +152,8 @@ def _add_used(service: Service, ports: dict[Port, Data], services: Sequence[Serv
     used |= set(_exposed(exposed(service.build, project) if service.build else ()))
     probe = " ".join(service.fields.get("probe", {}).get("command", ()))
     used |= {(number, "TCP") for name in _LOOPBACK for number in _ports_after(name, probe)}
+    used |= {(int(number), "TCP") for number in _PROBED.findall(probe)}
+    used |= {(_HELPERS[service.program], "TCP")} if service.program in _HELPERS else set()
     added = sorted(port for port in used - ports.keys() if 0 < port[0] < 65536 and port[1] in ("TCP", "UDP"))[
         :MAX_RANGE
     ]
@@ -166,7 +173,7 @@ def _report_unreachable(service: Service, others: Sequence[Service]) -> None:
     if users:
         service.note("left out", f"the port at which {', '.join(users)} may reach it: the file has none; declare it")
     else:
-        service.note("changed", "the file has no port for it: declare one, if siblings or visitors are to reach it")
+        service.note("to do", "the file has no port for it: declare one, if siblings or visitors are to reach it")
 
 
 def _check_one(service: Service, ports: dict[Port, Data]) -> None:

@@ -121,11 +121,20 @@ def convert_rights(service: Service, target: Target) -> None:
     service.fields["capabilities"] = {verb: names for verb, names in changes.items() if names}
     service.fields["privileged"] = service.take("privileged")
     if user := service.take("user", "").strip(":"):
-        numbers = ":".join(_ACCOUNTS.get(part, part) for part in user.split(":"))
+        accounts = _ACCOUNTS | _own_accounts(service)
+        numbers = ":".join(accounts.get(part, part) for part in user.split(":"))
         if target.docker or None not in account_ids(numbers):
             service.fields["user"] = user if target.docker else numbers
         else:
             service.note("left out", f"`user: {user}`: a pod needs the number, which `id` shows in the image")
+
+
+def _own_accounts(service: Service) -> dict[str, str]:
+    """The ids that PostgreSQL's official images fix (docker-library/postgres, its Dockerfiles)."""
+    image = service.fields.get("image", "")
+    if not re.match(r"(docker\.io/)?(library/)?postgres($|[:@])", image):
+        return {}
+    return {"postgres": "70" if "alpine" in image else "999"}
 
 
 def _capabilities(names: Iterable[str]) -> list[str]:

@@ -183,3 +183,23 @@ def test_couchdb_cannot_have_files_in_a_pod(tmp_path: Path) -> None:
     services = {"db": {"image": "couchdb:3", "volumes": [bind(tmp_path / "a.ini", "/opt/couchdb/etc/local.ini")]}}
     assert "CouchDB does not start" in converted(services, tmp_path).said("left out")
     assert not converted(services, tmp_path, docker=True).said("left out")
+
+
+@pytest.mark.parametrize(
+    "spec",
+    [
+        {"healthcheck": {"test": ["CMD", "nc", "-z", "localhost", "4822"]}},
+        {"healthcheck": {"test": ["CMD", "bash", "-c", "</dev/tcp/127.0.0.1/4822"]}},
+        {"healthcheck": {"test": ["CMD", "node", "-e", "get({host: '127.0.0.1', port: 4822})"]}},
+        {"image": "guacamole/guacd:1.6.0"},
+    ],
+)
+def test_a_port_that_only_the_probe_or_the_image_tells_is_declared(spec: Spec) -> None:
+    result = converted({"web": {"depends_on": needs("api")}, "api": spec})
+    assert (result["api"]["ports"], result.said("left out")) == ([{"port": 4822, "check": False}], "")
+    assert "web: the file has no port for it" in result.said("to do")
+
+
+@pytest.mark.parametrize(("image", "user"), [("postgres", "999"), ("postgres:17-alpine", "70"), ("ada/postgres", None)])
+def test_only_the_official_postgres_has_a_known_user(image: str, user: str | None) -> None:
+    assert converted({"db": {"image": image, "user": "postgres"}})["db"].get("user") == user
