@@ -172,10 +172,10 @@ class Secrets:
 
 
 def _is_secret(name: str, text: str) -> bool:
-    """A period is no secret, although its name may have a word such as TOKEN."""
+    """A period is no secret, although its name may have a word such as TOKEN. A random value for JWT is a key."""
     is_setting = _PERIOD_NAME.search(name) and re.fullmatch(r"\d{1,9}[a-z]{0,3}", text)
     is_named = is_secret_name(name) and bool(text.strip()) and not (is_harmless(text) or is_setting)
-    return is_named or is_random_key(name, text)
+    return is_named or is_random_key(re.sub(r"(?i)jwt", "key", name), text)
 
 
 def _recognised_spans(text: str) -> Iterator[Span]:

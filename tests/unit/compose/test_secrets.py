@@ -84,3 +84,8 @@ def test_an_inline_file_with_a_password_is_a_secret() -> None:
     content = f"user = shop\npassword = {PASSWORD}\n"
     result = converted({"web": {"configs": [{"source": "ini"}]}}, top={"configs": {"ini": {"content": content}}})
     assert result.secret(result["web"]["files"]["/ini"]["secret"]) == content
+
+
+def test_a_key_for_tokens_moves_but_not_their_algorithm() -> None:
+    env = {"JWT_ACCESS": "f00d" * 5, "JWT_ALGORITHM": "HS256"}
+    assert list(converted({"web": {"environment": env}}).conversion.secrets) == ["web.JWT_ACCESS"]
