@@ -10,6 +10,7 @@ from typing import Any
 from pydantic import ValidationError
 
 from core.model.compose import process
+from core.model.compose.filling import fillers
 from core.model.compose.leftovers import report_leftovers
 from core.model.compose.mounts import Mounts, drop_stored_secrets
 from core.model.compose.names import choose_names
@@ -54,9 +55,10 @@ def convert(project: Project, target: Target, reserved: Collection[str] = ()) ->
     secrets = _finish(remaining, target)
     for service in running:
         report_leftovers(service, project.data, target)
+    applications = [*remaining, *(() if target.docker else fillers(remaining, project, reserved))]
     notes = [*(note for service in services for note in service.notes), *_general_notes(remaining, target)]
-    replicas = {service.name: service.replicas for service in remaining}
-    return Conversion(tuple(map(_application, remaining)), replicas, secrets, tuple(dict.fromkeys(notes)))
+    replicas = {service.name: service.replicas for service in applications}
+    return Conversion(tuple(map(_application, applications)), replicas, secrets, tuple(dict.fromkeys(notes)))
 
 
 def unescaped(data: Any) -> Any:
@@ -111,7 +113,7 @@ def _application(service: Service) -> Data:
 def _general_notes(services: Sequence[Service], target: Target) -> Iterator[Note]:
     volumes = [volume for service in services for volume in service.fields["volumes"].values()]
     if any(volume["kind"] == "claim" for volume in volumes):
-        empty = "" if target.docker else ", also of the files that an image has at their paths"
+        empty = "" if target.docker else ", also of an image's files at their paths, unless a job copies them"
         yield Note(ALL, "changed", f"claims start empty{empty}; no data is copied")
     if any("probe" in service.fields for service in services):
         yield Note(ALL, "changed", "a `healthcheck` is a probe: it runs at least every 10 s, and must pass")

@@ -91,23 +91,23 @@ class Mounts:
     def _volume(self, service: Service, mount: Data, path: str) -> None:
         name, part = mount.get("source", ""), mount.get("volume", {}).get("subpath", "")
         declared = self._project.data.get("volumes", {}).get(name) or {}
-        if service.build and _DEPENDENCIES.search(path):
+        if service.build and _DEPENDENCIES.search(path) and not self._is_handed_over(name):
             service.note("changed", f"{path} is no volume: it has what the image has")
             return
         if any(declared.get("driver_opts", {}).values()) or declared.get("driver", "local") != "local" or part:
             service.note("left out", f"the driver, options or `subpath` of the volume at {path}: it is a plain claim")
         if declared.get("external"):
             service.note("to do", f"the external volume {name} starts empty: copy its data")
-        if not self._target.docker and self._is_filled_by_image(service, path):
-            service.note(
-                "left out", f"the image's files in {path}: Docker copies them into a new volume, a pod does not"
-            )
+        if not mount.get("volume", {}).get("nocopy"):
+            service.copying_paths.add(path)
         wanted = f"{name}-{part}" if name else f"{mount['owner']}-{posixpath.basename(path)}"
         self._claim(service, path, f"{name}/{part}" if name else f"{mount['owner']}:{path}", wanted, mount["read_only"])
 
-    def _is_filled_by_image(self, service: Service, path: str) -> bool:
-        copied = copies(service.build, self._project) if service.build else ()
-        return any(copy.is_final and is_within(copy.place, path) for copy in copied)
+    def _is_handed_over(self, name: str) -> bool:
+        """Whether a service gets a volume's files only from another one, as a proxy gets those of a build."""
+        mounts = ((each, mount) for each in self._services.values() for mount in each.spec.get("volumes", ()))
+        users = ((each, mount["target"].rstrip("/")) for each, mount in mounts if mount.get("source") == name)
+        return not all(service.build and _DEPENDENCIES.search(path) for service, path in users)
 
     def _claim(self, service: Service, path: str, identity: str, wanted: str, read_only: bool) -> str:
         if identity not in self._claims:

@@ -13,7 +13,9 @@ _ONCE = re.compile(
     r"|chown)(?![a-z])"
 )
 _SHELL = re.compile(r"(.*/)?(a|ba|da)?sh")
-_IDLE = ["-c", "trap exit TERM; while :; do sleep 3600 & wait; done"]
+IDLE = ["-c", "trap exit TERM; while :; do sleep 3600 & wait; done"]
+"""The arguments of a shell that only waits."""
+
 _SAME_FOR_JOBS = ("image", "build", "user", "working_directory", "privileged", "capabilities")
 
 
@@ -98,7 +100,7 @@ def _keep_for_job(service: Service) -> bool:
     if not entrypoint and not (command and _SHELL.fullmatch(command[0])):
         service.note("left out", "the service, which runs once: with an `entrypoint`, it becomes a job")
         return False
-    idle = {"entrypoint": ["/bin/sh", *_IDLE], "command": []} if entrypoint else {"command": [command[0], *_IDLE]}
+    idle = {"entrypoint": ["/bin/sh", *IDLE], "command": []} if entrypoint else {"command": [command[0], *IDLE]}
     service.fields |= {"jobs": [_job(service)], "ports": [], **idle}
     service.fields.pop("probe", None)
     service.note("changed", "it runs once, as the job of an application that only waits; a change runs it again")

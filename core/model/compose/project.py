@@ -93,6 +93,8 @@ class Service:
     """The contents of its mounted files."""
     built_texts: list[str] = field(default_factory=list)
     """The contents of files that its build copies."""
+    copying_paths: set[str] = field(default_factory=set)
+    """The paths of the volumes into which Docker copies what the image has there."""
     build: Data | None = None
     file_bytes: int = 0
     unread: set[str] = field(init=False)

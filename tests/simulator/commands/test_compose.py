@@ -41,9 +41,9 @@ services:
   worker:
     image: nginx:1.30
     environment: {WEB: "http://web:81"}
-    volumes: ["./uploads:/uploads:ro"]
+    volumes: ["./uploads:/uploads:ro", "themes:/app/themes"]
   debugger: {image: busybox, profiles: [debug]}
-volumes: {rows: }
+volumes: {rows: , themes: }
 """
 FILES: dict[str, str | bytes] = {
     "compose.yaml": COMPOSE,

@@ -92,7 +92,7 @@ def test_code_is_not_mounted_where_the_build_copies_it(folder: Path) -> None:
     assert (list(result["web"]["files"]), list(result["web"]["volumes"])) == (["/etc/app/a"], ["/etc/app"])
     assert result["web"]["ports"] == [{"port": 8000, "check": False}]
     hiding = {"web": {"build": build, "volumes": [{"type": "volume", "source": "code", "target": "/app"}]}}
-    assert "the image's files in /app" in converted(hiding, folder).said("left out")
+    assert converted(hiding, folder)["web-files"]["build"] == "."
 
 
 @pytest.mark.parametrize("docker", [False, True])
