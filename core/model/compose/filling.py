@@ -53,7 +53,9 @@ def _shipped(service: Service, project: Project) -> dict[str, str]:
         volume["claim"]: path
         for path, volume in service.fields["volumes"].items()
         if path in service.copying_paths and volume["kind"] == "claim"
-        if _SHIPPED.fullmatch(path) or any(is_within(place, path) for place in places)
+        if _SHIPPED.fullmatch(path)
+        or path == f"/opt/{service.program}"
+        or any(is_within(place, path) for place in places)
     }
 
 

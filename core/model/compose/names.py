@@ -103,10 +103,12 @@ def _report_name(service: Service, aliases: Sequence[str], fixed: Sequence[str],
         service.note("left out", f"its name {', '.join(lost)}, which a file or a link has: write {service.name}")
     if not (others := [name for name in aliases if name.lower() != service.name and name not in lost]):
         return
-    users = (other for other in services if service.key in other.spec.get("depends_on", ()) and other.build)
+    users = (other for other in services if service.key in other.spec.get("depends_on", ()))
     blind = [other.key for other in users if not any(mentions(other, name) for name in aliases)]
     if blind and service.key in others and not fixed:
-        service.note("left out", f"its name, which the code of {', '.join(blind)} may have: write {service.name} there")
+        service.note(
+            "left out", f"its name, which the image of {', '.join(blind)} may have: write {service.name} there"
+        )
     else:
         service.note("changed", f"it is reached as {service.name}, not as {', '.join(others)}")
 

@@ -34,8 +34,8 @@ _DATABASES = {
 }
 """Servers that only their siblings need, with the ports that they have by default."""
 
-_HELPERS = {"guacd": 4822, "immich-machine-learning": 3003}
-"""Servers whose clients have the port built in (guacamole-server's Dockerfile; immich-charts, values.yaml)."""
+_HELPERS = {"guacd": 4822, "immich-machine-learning": 3003, "minio": 9000}
+"""Servers whose clients have the port built in (the Dockerfiles of guacd and MinIO; immich-charts, values.yaml)."""
 
 _SCHEMES = {"http": 80, "https": 443, "ws": 80, "redis": 6379, "postgres": 5432, "postgresql": 5432, "mysql": 3306}
 _SCHEMES |= {"mongodb": 27017, "amqp": 5672, "nats": 4222, "ldap": 389}

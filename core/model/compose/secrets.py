@@ -27,6 +27,8 @@ _OWN_START = {"redis": "docker-entrypoint.sh", "valkey": "docker-entrypoint.sh"}
 
 _PERIOD_NAME = re.compile(r"(?i)(time|minutes|hours|days|_in|_age|expires?|rounds)$")
 _LEAST_DISTINCT = 6
+_SUBSCRIPT = re.compile(r"""\[["']([\w.-]+)["']\] *= *(["'])(.+?)\2""")
+"""An assignment in Ruby, PHP or Python, as in `settings['password'] = 'text'`."""
 
 
 class Secrets:
@@ -185,6 +187,7 @@ def _recognised_spans(text: str) -> Iterator[Span]:
         start, end = first + is_quoted, last - is_quoted
         if text[start:end].strip() and not re.match(r"\$[{(A-Za-z_]|`", text[start:end]):
             yield start, end
+    yield from (match.span(3) for match in _SUBSCRIPT.finditer(text) if _is_secret(match[1], match[3]))
 
 
 def _replaced(text: str, spans: Sequence[Span], replacement: Callable[[str, int], str]) -> str:

@@ -62,3 +62,8 @@ def test_the_job_fills_only_an_empty_or_half_filled_claim(
     *shell, script = converted({"web": {"volumes": mounts}})["web-files"]["jobs"][0]["entrypoint"]
     subprocess.run([*shell, script.replace("/gondolier-claims", str(claim.parent))], check=True)
     assert {file.name: file.read_text() for file in claim.iterdir() if file.is_file()} == after
+
+
+def test_a_programs_own_folder_is_filled() -> None:
+    result = converted({"web": {"image": "example/shop:1", "volumes": [volume("all", "/opt/shop")]}})
+    assert result["web"]["after"] == ["web-files"]

@@ -89,3 +89,9 @@ def test_an_inline_file_with_a_password_is_a_secret() -> None:
 def test_a_key_for_tokens_moves_but_not_their_algorithm() -> None:
     env = {"JWT_ACCESS": "f00d" * 5, "JWT_ALGORITHM": "HS256"}
     assert list(converted({"web": {"environment": env}}).conversion.secrets) == ["web.JWT_ACCESS"]
+
+
+def test_a_password_in_a_variable_with_code_moves() -> None:
+    env = {"CONFIG": f"web['port'] = '80'\nweb['root_password'] = '{PASSWORD}'"}
+    result = converted({"web": {"environment": env}})
+    assert (PASSWORD in result.text, variables(result, "web")) == (False, env)

@@ -203,3 +203,10 @@ def test_a_port_that_only_the_probe_or_the_image_tells_is_declared(spec: Spec) -
 @pytest.mark.parametrize(("image", "user"), [("postgres", "999"), ("postgres:17-alpine", "70"), ("ada/postgres", None)])
 def test_only_the_official_postgres_has_a_known_user(image: str, user: str | None) -> None:
     assert converted({"db": {"image": image, "user": "postgres"}})["db"].get("user") == user
+
+
+def test_a_new_name_is_of_weight_if_a_client_is_told_of_none() -> None:
+    services: dict[str, Spec] = {"my_db": {"image": "postgres:17"}, "web": {"depends_on": needs("my_db")}}
+    assert "my_db: its name, which the image of web may have" in converted(services).said("left out")
+    services["web"]["environment"] = {"DB_HOST": "my_db"}
+    assert not converted(services).said("left out")
