@@ -275,7 +275,7 @@ class ForegroundRuns:
 def _ready_document(context: EnvironmentContext) -> str | None:
     """The deployed document, if its deployment has succeeded."""
     record = context.record_at_opening
-    return record.document if record is not None and record.status == "ready" else None
+    return record.document if record is not None and record.status in ("ready", "pending") else None
 
 
 def _report_after_run(printer: Printer, text: str, level: Level = "info") -> None:
