@@ -201,7 +201,9 @@ def test_a_scheduled_job_runs_by_itself_and_counts_for_the_health(cli: Home) -> 
 
 
 def test_a_run_by_hand_shows_that_it_is_mended(cli: Home) -> None:
-    deploy(cli, shop("6", migration(), job("mail", "echo sent $(VERSION)", schedule="0 0 29 2 *")))
+    cli.apply(shop("6", migration(), job("mail", "echo sent $(VERSION)", schedule="0 0 29 2 *")))
+    assert "-schedule * * * * *" in cli.run("plan", "lab")
+    cli.run("deploy", "lab")
     for place in PLACES:
         assert cli.run("run", place, "--job", "mail") == "sent 6\n"
     assert health(cli)[0] == "well"

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from core.engine.step import Change, Report
 from core.kube.client.errors import Forbidden
-from core.kube.rows import AnyRow, Metadata
+from core.kube.rows import DIGEST, AnyRow, Metadata
 from core.model.schema.container import COMMANDS
 from core.model.schema.pod import KubernetesPod
 from core.support.errors import Unknown
@@ -32,11 +32,11 @@ class Schedules:
             desired = self._desired(generate=False)
         except Unknown as unknown:
             return [Change("create", f"schedules of {self._pod.name}", after=unknown.details)]
-        live = await self._live_digests()
+        live = await self._live()
         return [_change(manifest, live) for manifest in desired if _differs(manifest, live)]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
-        cluster, live = await self._context.cluster(), await self._live_digests()
+        cluster, live = await self._context.cluster(), await self._live()
         for manifest in (manifest for manifest in self._desired(generate=True) if _differs(manifest, live)):
             await apply_owned(cluster, manifest, self._context.tenant.owned_by(self._pod.name))
             report(f"CronJob {manifest['metadata']['name']} runs at `{manifest['spec']['schedule']}`, in UTC")
@@ -50,20 +50,29 @@ class Schedules:
             if job.schedule
         ]
 
-    async def _live_digests(self) -> dict[str, str | None]:
-        rows = await _listed(self._context, "CronJob") if self._context.exists() else ()
-        return {row.metadata.name: row.metadata.annotations.digest for row in rows}
+    async def _live(self) -> dict[str, Manifest]:
+        context, selector = self._context, f"{self._context.tenant.pod_selector},{JOB_OF}"
+        rows = await context.lists.rows(context.path(*RESOURCES["CronJob"]), dict, selector) if context.exists() else ()
+        return {row["metadata"]["name"]: row for row in rows}
 
 
-def _differs(manifest: Manifest, live: dict[str, str | None]) -> bool:
-    return live.get(manifest["metadata"]["name"]) != digest_of(manifest)
+def _differs(manifest: Manifest, live: dict[str, Manifest]) -> bool:
+    metadata = live.get(manifest["metadata"]["name"], {}).get("metadata", {})
+    return bool((metadata.get("annotations") or {}).get(DIGEST) != digest_of(manifest))
 
 
-def _change(manifest: Manifest, live: dict[str, str | None]) -> Change:
-    name, spec = manifest["metadata"]["name"], manifest["spec"]
-    image = spec["jobTemplate"]["spec"]["template"]["spec"]["containers"][0]["image"]
-    after = f"schedule {spec['schedule']}\nimage {image}"
-    return Change("update" if name in live else "create", f"CronJob {name}", after=after)
+def _change(manifest: Manifest, live: dict[str, Manifest]) -> Change:
+    name, after = manifest["metadata"]["name"], _summary(manifest)
+    if name not in live:
+        return Change("create", f"CronJob {name}", after=after)
+    before = _summary(live[name])
+    rest = "\nthe new settings of its job or application" * (before == after)
+    return Change("update", f"CronJob {name}", before=before, after=after + rest)
+
+
+def _summary(cron_job: Manifest) -> str:
+    image = cron_job["spec"]["jobTemplate"]["spec"]["template"]["spec"]["containers"][0]["image"]
+    return f"schedule {cron_job['spec']['schedule']}\nimage {image}"
 
 
 async def undeclared_jobs(context: WorkloadContext) -> list[tuple[str, Metadata]]:
