@@ -56,7 +56,9 @@ class Replacement:
             for volume, size in copies
         ]
         if copy := self._copy_to_take() or await self._half_taken_copy():
-            changes.append(Change("update", f"data of {' and '.join(copy.claims)}", after=f"as of {moment(copy.time)}"))
+            changes.append(
+                Change("update", f"contents of {' and '.join(copy.claims)}", after=f"as of {moment(copy.time)}")
+            )
         return changes
 
     async def warnings(self, desired: Installed | None) -> list[str]:
