@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import shlex
+from pathlib import Path
 
-from core.machines.scripts import script
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.errors import last_lines
 from core.workloads.docker.engine import Container
 
-_SCRIPT = script("handover.sh")
+_SCRIPT = (Path(__file__).parent / "agent/handover.sh").read_text(encoding="utf-8")
 
 
 async def hand_over(connection: Connection, own: Container, second: Container, process: int) -> str:

@@ -27,6 +27,7 @@ from core.machines.unit_actions import restart_command, start_command
 from core.simulator.machine.machine import Machine
 from core.simulator.machine.packages import AVAILABLE_PACKAGES
 from core.simulator.shell.interpreter import UNKNOWN
+from core.workloads.docker import handover
 from core.workloads.pods.actions import list_command, stop_command
 
 PRODUCT = Path(core.cluster.__file__).parents[1]
@@ -54,6 +55,7 @@ COMMANDS = {
     "unload a module": ("PATH=/usr/sbin:/sbin rmmod dm_crypt", ""),
     "vitals": (vitals._SCRIPT, "unit ssh.service\ndisk /\nage /etc/os-release\n"),
     "host paths": (f"{host_paths._SCRIPT}\ninspect /srv", ""),
+    "hand over": (f"{handover._SCRIPT}hand_back gondolier-handover-1.service", ""),
     "retire": ("sh -s", RETIRE),
     "remove backups": ("sh -s", _REMOVE_BACKUPS),
     "withdraw": ("systemctl is-active gondolier-backup.service; rm -f /var/lib/gondolier-backup/request", ""),
@@ -143,6 +145,7 @@ def test_the_list_of_commands_is_complete() -> None:
         "environment/visits/asking.py": 1,
         "environment/visits/checking.py": 1,
         "workloads/docker/engine_socket.py": 1,
+        "workloads/docker/handover.py": 2,
         "workloads/docker/removal.py": 1,
         "machines/directory_trees.py": 1,
         "machines/facts.py": 1,
@@ -196,7 +199,7 @@ def test_the_simulator_removes_the_same_paths_as_the_retire_script() -> None:
     units = re.search(r'units="(.*?)"', RETIRE, re.DOTALL)
     assert units is not None
     assert (*of_rules, *of_their_service) == node_cleanup._OF_RULES
-    assert of_alerts == node_cleanup._OF_ALERTS
+    assert of_alerts == (*node_cleanup._OF_ALERTS, *node_cleanup._OF_JOBS)
     assert of_docker == node_cleanup._OF_DOCKER_NODES
     assert {path for paths in (of_wireguard, *of_all) for path in paths} == set(node_cleanup._REMOVED_PATHS)
     assert tuple(units[1].split()) == node_cleanup._UNITS

@@ -17,7 +17,7 @@ class Foreground:
     """Deploys once both machines were named."""
 
     async def deploy(
-        self, environment: str, out: object, taken: Collection[str], *choices: object, unchanged: bool = False
+        self, environment: str, out: object, taken: Collection[str], *choices: object, planned: object = None
     ) -> str:
         if {"one", "two"} <= {*taken}:
             return "deployed"

@@ -27,7 +27,7 @@ LINES = [
     *("environments", "environments --json", "changes", "journal", "versions", "trash", "tokens", "login"),
     *(f"{name} site" for name in ("drafts", "plan", "deploy", "status", "endpoints", "history", "journal", "changes")),
     *(f"{name} site" for name in ("maintain", "send", "plans", "tasks")),
-    *(f"{name} site/alpha" for name in ("logs", "stats", "kubeconfig", "job-runs", "rollback")),
+    *(f"{name} site/alpha" for name in ("logs", "stats", "kubeconfig", "job-runs", "rollback --yes")),
     "run site/web true",
     *(f"{name} site file" for name in ("backup", "export", "bundle")),
     *("up site.yaml --yes", "apply site.yaml", "catalogue add site redis", "action site/alpha scale-workers-up"),
