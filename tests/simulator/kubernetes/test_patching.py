@@ -100,6 +100,12 @@ def test_apply_removes_fields_that_are_no_longer_set() -> None:
     assert second["spec"] == {"a": 1, "b": {"c": 2}, "containers": [{"name": "y", "image": "y"}]}
 
 
+def test_a_probe_that_is_no_longer_set_goes_with_its_defaults() -> None:
+    live = apply(None, containers("x", startupProbe={"tcpSocket": {"port": 80}}))
+    live["spec"]["containers"][0]["startupProbe"]["timeoutSeconds"] = 1
+    assert apply(live, containers("x"))["spec"] == containers("x")["spec"]
+
+
 def test_apply_keeps_the_fields_of_other_managers() -> None:
     live = apply(None, containers("x"))
     live["spec"]["containers"].append({"name": "sidecar", "image": "s"})

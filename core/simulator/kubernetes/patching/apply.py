@@ -78,8 +78,18 @@ def _conflict(owners: Iterable[tuple[str, set[Path]]]) -> ApiError:
 def _abandoned_paths(former: Fields, applied_fields: Fields, others: list[Object]) -> list[Path]:
     sets = [applied_fields, *(entry["fieldsV1"] for entry in others)]
     abandoned = [path for path in leaves(former) if not any(contains_path(fields, path) for fields in sets)]
+    abandoned += filter(None, (_abandoned_parent(path, sets) for path in abandoned[:]))
     # Remove whole elements first: without their keys they could not be found later.
     return sorted(abandoned, key=lambda path: (path[-1] != SELF, len(path)))
+
+
+def _abandoned_parent(path: Path, sets: list[Fields]) -> Path:
+    """A structure goes with its defaults once nobody sets anything in it (`prune` in structured-merge-diff).
+
+    Only inside the elements of lists: elsewhere, such as in annotations, writers without apply have fields, too.
+    """
+    parents = (path[:end] for end in range(1, len(path)) if any(step.startswith("k:") for step in path[: end - 1]))
+    return next((parent for parent in parents if not any(contains_path(fields, parent) for fields in sets)), ())
 
 
 def _merge(live: Any, applied: Any, parent: str) -> Object:
