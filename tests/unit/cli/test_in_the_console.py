@@ -25,6 +25,7 @@ OTHER_ENTRIES = {
     "up": (":import", "deploy"),
     "drafts": ("draft", "drop-draft"),
     "history": ("runs",),
+    "job-runs": ("jobs",),
     "environments": (":env",),
     "status": (":pulse",),
     "catalogue show": (":catalogue",),
