@@ -65,15 +65,20 @@ class Sampler:
         self.tallies = {port: tally for port, tally in self.tallies.items() if port not in ports}
 
     async def run(self) -> None:
-        """Measure until cancelled. Each call over SSH starts Python, so these are fewer."""
-        last_ssh = -_SSH_INTERVAL
+        """Measure until cancelled. Each call over SSH starts Python, so these are fewer.
+
+        So are those to a slow port: an application goes on with requests that were given up, until its memory is full.
+        """
+        last_full = -_SSH_INTERVAL
         while True:
             self._count_ended()
             now = time.monotonic()
-            self._send(now, over_ssh=False)
-            if now - last_ssh >= _SSH_INTERVAL:
-                last_ssh = now
-                self._send(now, over_ssh=True)
+            is_full = now - last_full >= _SSH_INTERVAL
+            due = [tally for tally in self.tallies.values() if is_full or not tally.is_slow]
+            self._send(now, due, over_ssh=False)
+            if is_full:
+                last_full = now
+                self._send(now, due, over_ssh=True)
             await asyncio.sleep(interval_for(len(self.tallies)))
 
     async def finish(self, patience: float) -> None:
@@ -87,8 +92,8 @@ class Sampler:
             while rounds:
                 rounds.pop()[1].cancel()
 
-    def _send(self, now: float, *, over_ssh: bool) -> None:
-        if ways := [tally.next_way() for tally in self.tallies.values() if self._needs_ssh(tally) == over_ssh]:
+    def _send(self, now: float, due: Sequence[Tally], *, over_ssh: bool) -> None:
+        if ways := [tally.next_way() for tally in due if self._needs_ssh(tally) == over_ssh]:
             self._rounds[over_ssh].append((now, asyncio.create_task(self._ask(ways))))
 
     def _needs_ssh(self, tally: Tally) -> bool:

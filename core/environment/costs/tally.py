@@ -8,6 +8,8 @@ from collections.abc import Sequence
 from core.engine.cost import Cost
 from core.environment.costs.way import Reply, Way
 
+_SLOW_SECONDS = 1.0
+
 
 class Tally:
     """Takes replies in the order of their requests; times are seconds of one clock.
@@ -24,11 +26,17 @@ class Tally:
         self._failures: Counter[str] = Counter()
         self._away = self._slowest = self._since = self._latest = 0.0
         self._failing: set[Way] = set()
+        self._slow: set[Way] = set()
         self.during = ""
 
     @property
     def is_away(self) -> bool:
         return self._failing.issuperset(self.ways)
+
+    @property
+    def is_slow(self) -> bool:
+        """Whether the last request on each way has taken long, with or without an answer."""
+        return self._slow.issuperset(self.ways)
 
     @property
     def absence(self) -> float:
@@ -50,6 +58,7 @@ class Tally:
             return
         self._requests += 1
         self._latest = sent
+        self._slow = self._slow | {way} if reply.seconds >= _SLOW_SECONDS else self._slow - {way}
         if reply.served:
             self._slowest = max(self._slowest, reply.seconds)
             self.end_absence(sent)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+from collections import Counter
 from dataclasses import replace
 
 import pytest
@@ -10,10 +12,10 @@ from core.engine.cost import Cost, combined, summarized
 from core.engine.step import Change
 from core.environment.costs.activity import Activity, activity_of, doing
 from core.environment.costs.awaiting import CHANGED_SECONDS, OWED_SECONDS, Awaited, Wait
-from core.environment.costs.sampling import interval_for
+from core.environment.costs.sampling import Sampler, interval_for
 from core.environment.costs.tally import Tally
 from core.environment.costs.way import Port, Reply, Way, port_names, port_of
-from core.environment.visits.route import Route
+from core.environment.visits.route import Page, Route
 from core.model.phases import Phase
 from tests.unit.engine.doubles import World
 
@@ -43,6 +45,31 @@ def tallied(outcomes: str, *ways: Way) -> Tally:
 )
 def test_a_port_is_away_while_every_gateway_fails(outcomes: str, ways: list[Way], text: str) -> None:
     assert tallied(outcomes, *ways).cost("db").text == text
+
+
+async def test_a_slow_port_is_asked_less_often_than_the_others() -> None:
+    """At five a second, Apache started workers for WordPress until its machine had no memory left."""
+    route, asked = Route("blog", "blog", "alpha", 80, page=Page("/")), Counter[str]()
+    ways = [
+        Way(port_of(each), "gateway-1", each.request("a"), None, each)
+        for each in (route, replace(route, component="x", application="x"))
+    ]
+
+    class Answering:
+        async def ask_here(self, ways: list[Way], *_: float, **__: bool) -> dict[Way, Reply]:
+            asked.update(way.route.component for way in ways)
+            return {way: Reply(way.route != route, seconds=5 * (way.route == route)) for way in ways}
+
+        ask_there = ask_here
+
+    sampler = Sampler(Answering(), lambda *_: None)
+    sampler.from_here |= {*ways}
+    sampler.include(ways)
+    running = asyncio.create_task(sampler.run())
+    while asked["x"] < 12:
+        await asyncio.sleep(0.05)
+    running.cancel()
+    assert 0 < asked["blog"] < asked["x"]
 
 
 def test_a_gateway_that_leaves_counts_only_until_another_serves() -> None:
