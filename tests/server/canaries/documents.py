@@ -113,6 +113,7 @@ class Documents:
             },
         }
         site = _site(env=variables, files={"/run/key": {"secret": reference("env:POD_FILE")}})
+        site["jobs"] = [{"name": "migrate", "entrypoint": ["sh", "-c", "echo migrated"], "before_version": True}]
         door = {"apiVersion": "example.org/v1", "kind": "Door", "metadata": {"name": "raw"}}
         objects = [
             _DEFINITION,

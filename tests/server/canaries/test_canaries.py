@@ -58,7 +58,7 @@ _WORDS = {
     "action": ["reboot"],
     "counted": ["workers"],
     "control": ["resume"],
-    **{word: ["nobody"] for word in ("entry", "name", "author", "backup", "job_run")},
+    **{word: ["nobody"] for word in ("entry", "name", "author", "backup")},
     "layer": [f"sha256:{64 * '0'}"],
 }
 _IN_CLUSTERS = (
@@ -161,7 +161,9 @@ def numbers(world: World) -> dict[str, dict[str, list[str]]]:
     listed: dict[tuple[str, str], Any] = {
         (name, kind): world.server.admin("GET", f"/environments/{name}/{kind}s") for name in NAMES for kind in keys
     }
-    return {name: {kind: [str(row[keys[kind]]) for row in listed[name, kind]] for kind in keys} for name in NAMES}
+    found = {name: {kind: [str(row[keys[kind]]) for row in listed[name, kind]] for kind in keys} for name in NAMES}
+    jobs = [run["name"] for run in world.server.admin("GET", "/environments/red/components/web/job-runs")]
+    return {name: of_kinds | {"job_run": jobs} for name, of_kinds in found.items()}
 
 
 @pytest.fixture(scope="module")
