@@ -138,9 +138,9 @@ def only_warning(environment: str, steps: Sequence[Step], ids: Collection[str] |
 
 
 def after_plan(planned: Collection[str], steps: Sequence[Step]) -> list[Step]:
-    """The steps of a run whose plan has just had those with these ids.
+    """The steps of a run that follows its plan at once; `planned` are the ids of the plan's steps.
 
-    If it had none, all are settled. If it changes only applications, what they run on is.
+    After an empty plan, all steps are settled. After one that changes only applications, all other steps are.
     """
     of_applications = {step.id for step in steps if step.phase.stage is Stage.APPLICATIONS}
     if not of_applications.issuperset(planned):

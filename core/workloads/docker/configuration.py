@@ -170,7 +170,7 @@ def _port_to_await(application: Application) -> int | None:
 def beside(body: Configuration, address: str) -> Configuration:
     """The body of a second container of an application, which no client finds: it has another address.
 
-    Docker lets connections through only to published ports, so they are, under any number on the loopback address.
+    Docker forwards connections only to published ports, so it publishes them on loopback, under any free number.
     """
     network = {"EndpointsConfig": {labels.NETWORK: {"IPAMConfig": {"IPv4Address": address}}}}
     ports = {port: [{"HostIp": "127.0.0.1", "HostPort": ""}] for port in body["HostConfig"]["PortBindings"]}

@@ -16,7 +16,7 @@ async def hand_over(connection: Connection, own: Container, second: Container, p
     """Lead new connections to the second container while its `process` runs; returns why not, or ""."""
     call = shlex.join(("hand_over", _unit(second), own.address, second.address, str(process)))
     completed = await connection.run(_SCRIPT + call, check=False)
-    return last_lines(completed.stderr, 1) or "iptables is missing" if completed.status else ""
+    return (last_lines(completed.stderr, 1) or "iptables is missing") if completed.status else ""
 
 
 async def hand_back(connection: Connection, second: Container) -> None:

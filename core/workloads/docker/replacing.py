@@ -108,7 +108,7 @@ class Containers:
         """The container is its own copy."""
 
     async def try_out(self, report: Report) -> None:
-        # Otherwise the candidate of a killed deployment may be all that answers.
+        # While the application's own container is down, the candidate of a killed deployment may have the clients.
         if not await self.serves():
             return
         await self._remove_candidate()
