@@ -100,7 +100,7 @@ class InstanceStatus:
     """A Kubernetes pod of a KubernetesPod component; `status` is the status in `kubectl get pods`.
 
     The last restart was `restarted_seconds` ago, None if there was none or its time is unknown. A container of a
-    Docker host has no `uid`.
+    Docker host has no `uid`. It is `stuck` if it waits for something that does not come, such as a node that fits.
     """
 
     name: str
@@ -112,19 +112,23 @@ class InstanceStatus:
     containers: tuple[str, ...] = ()
     restarted_seconds: int | None = None
     uid: str = ""
+    stuck: bool = False
 
 
 @dataclass(frozen=True, slots=True)
 class ApplicationStatus:
     """An application is `reachable` while it has a ready replica, and each of its ports leads there.
 
-    One of a manifest or a release is a workload of this `kind` in this `namespace`.
+    One of a manifest or a release is a workload of this `kind` in this `namespace`. `served` is what requests
+    to its ports have found, and `answer_seconds` the time of the slowest page among them.
     """
 
     name: str
     reachable: bool
     kind: str = ""
     namespace: str = ""
+    served: Health = "unknown"
+    answer_seconds: float | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -144,6 +148,31 @@ class DataStatus:
 
 
 @dataclass(frozen=True, slots=True)
+class ObjectFault:
+    """A live object that is "down" or "degraded", with the cause in a sentence; of a workload, its worst pod."""
+
+    kind: str
+    namespace: str
+    name: str
+    uid: str
+    health: Health
+    cause: str
+
+
+@dataclass(frozen=True, slots=True)
+class OtherWorkloads:
+    """What a cluster has beside the document: so many `workloads`, and so many objects that are `broken`.
+
+    `faults` are the worst of these. `trouble` says why nothing is known.
+    """
+
+    workloads: int = 0
+    broken: int = 0
+    faults: tuple[ObjectFault, ...] = ()
+    trouble: str = ""
+
+
+@dataclass(frozen=True, slots=True)
 class ComponentStatus:
     """A component and its known state; fields that do not apply to its kind are empty.
 
@@ -152,6 +181,8 @@ class ComponentStatus:
     when they were last read, 0 if never. A cluster's first certificate ends at `certificates_end`, in seconds since the
     epoch. A pod is `published` if it has a port for clients outside its cluster. `applications` is empty while
     they cannot be seen; a cluster has its ingress controller there. `data` is then as of the last backup.
+    `faults` are those of its objects that no condition covers; like a cluster's `others`, they do not count for the
+    health.
     """
 
     name: str
@@ -177,6 +208,8 @@ class ComponentStatus:
     published: bool = False
     applications: tuple[ApplicationStatus, ...] = ()
     data: tuple[DataStatus, ...] = ()
+    faults: tuple[ObjectFault, ...] = ()
+    others: OtherWorkloads | None = None
 
 
 LIVE_RUN = ("deploying", "deleting")

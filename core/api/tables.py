@@ -56,7 +56,7 @@ class LiveRow:
     """An object in a table; `key` is unique across clusters and constant for the lifetime of the object.
 
     `row` is a typed row of `core.kube`, or a `ServerRow` with the cells of the server's table.
-    `origin` is as in `Target`.
+    `origin` is as in `Target`. A `fault` is one that the row itself does not show, such as a Service without backends.
     """
 
     key: str
@@ -64,6 +64,7 @@ class LiveRow:
     kind: Kind
     row: Any
     origin: str = field(default="", kw_only=True)
+    fault: Health | None = field(default=None, kw_only=True)
 
     @property
     def name(self) -> str:

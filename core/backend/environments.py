@@ -16,6 +16,7 @@ from core.store.store import Store
 if TYPE_CHECKING:
     from core.backend.records import Records
     from core.environment.context import EnvironmentContext
+    from core.environment.visits.pace import Pace
 
 POLL_SECONDS = 2.0
 """Seconds between two status updates."""
@@ -28,6 +29,7 @@ class Environments:
         self._store = store
         self._open_records = open_records
         self._refreshers: set[Callable[[], object]] = set()
+        self._paces: dict[str, Pace] = {}
 
     @cached_property
     def _records(self) -> Records:
@@ -53,7 +55,12 @@ class Environments:
             EndpointStatus(**asdict(record), simulated=simulated) for record in self._store.endpoints.list(environment)
         ]
 
-    async def changes(self, environment: str) -> AsyncIterator[EnvironmentStatus]:
+    async def changes(self, environment: str, *, whole_checks: bool = False) -> AsyncIterator[EnvironmentStatus]:
+        """With `whole_checks`, as alarms need them, an application may get several requests at once."""
+        from core.environment.visits.pace import OneAtATime, WholeChecks
+
+        # A watch that is opened again must not begin with a request.
+        pace = WholeChecks() if whole_checks else self._paces.setdefault(environment, OneAtATime())
         while True:
             record = self._records.record(environment)
             document = self._records.current_document(record)
@@ -62,7 +69,7 @@ class Environments:
                 await asyncio.sleep(POLL_SECONDS)
                 continue
             # The watches must end before the connections that they read from.
-            async with self._records.context(document) as context, aclosing(self._watch(context)) as statuses:
+            async with self._records.context(document) as context, aclosing(self._watch(context, pace)) as statuses:
                 async for status in statuses:
                     yield status
                     if self._records.current_document(self._records.record(environment)) != document:
@@ -77,25 +84,26 @@ class Environments:
         for refresh in tuple(self._refreshers):
             refresh()
 
-    async def _watch(self, context: EnvironmentContext) -> AsyncGenerator[EnvironmentStatus, None]:
+    async def _watch(self, context: EnvironmentContext, pace: Pace) -> AsyncGenerator[EnvironmentStatus, None]:
         from core.environment.status.watcher import StatusWatcher
 
         watcher = StatusWatcher(context)
         polling = asyncio.create_task(self._poll_store(context.name, watcher.notify))
         refresh = partial(asyncio.get_running_loop().call_soon_threadsafe, watcher.notify)
         self._refreshers.add(refresh)
+        probe = partial(self._probe, context, pace)
         try:
-            async with aclosing(watcher.statuses(partial(self._probe, context), self._with_run_state)) as statuses:
+            async with aclosing(watcher.statuses(probe, self._with_run_state)) as statuses:
                 async for status in statuses:
                     yield status
         finally:
             self._refreshers.discard(refresh)
             polling.cancel()
 
-    async def _probe(self, context: EnvironmentContext) -> EnvironmentStatus:
+    async def _probe(self, context: EnvironmentContext, pace: Pace | None = None) -> EnvironmentStatus:
         from core.environment.status.summary import live_status
 
-        return await live_status(context, self._records.record(context.name))
+        return await live_status(context, self._records.record(context.name), pace)
 
     def _with_run_state(self, status: EnvironmentStatus) -> EnvironmentStatus:
         """The status with the newest state of a live run from the database."""

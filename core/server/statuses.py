@@ -104,7 +104,7 @@ class Statuses:
         self._service.enter(name)
         while True:
             try:
-                async for status in self._environments.changes(name):
+                async for status in self._environments.changes(name, whole_checks=True):
                     self._publish(status)
                     await self._pause(status)
             except Exception as error:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import html
+from collections import Counter
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 
@@ -15,6 +16,9 @@ _BANNER_DELAY = 3.0
 
 _METHODS = (b"GET ", b"HEAD ", b"POST ", b"PUT ", b"DELETE ", b"OPTIONS ", b"PATCH ")
 _CONNECTION_LOST = (OSError, asyncio.IncompleteReadError, EOFError)
+
+_SERVED: Counter[str] = Counter()
+"""The pages that the applications of each name have served; each page tells."""
 
 _PAGE = """\
 <!doctype html>
@@ -86,8 +90,10 @@ async def _page(application: Application, first_line: bytes, reader: Reader, wri
         "path": path,
     }
     body = _PAGE.format(**{name: html.escape(value) for name, value in fields.items()}).encode()
+    _SERVED[application.application] += 1
     headers = (
         "HTTP/1.1 200 OK\r\nServer: gondolier-simulator\r\nContent-Type: text/html; charset=utf-8\r\n"
+        f"X-Simulated-Pages: {_SERVED[application.application]}\r\n"
         f"Content-Length: {len(body)}\r\nX-Simulated: true\r\nConnection: close\r\n\r\n"
     )
     writer.write(headers.encode() + (b"" if method == "HEAD" else body))

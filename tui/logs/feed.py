@@ -182,6 +182,9 @@ def feed_of(line: TreeLine | None) -> LogFeed | None:
         return None
     if line.node is not None:
         return LogFeed(line.node.name, cluster=cluster, machine=line.node.name, unit=UNITS[0])
+    if line.fault is not None and line.fault.kind == POD.kind:
+        pod = Target(cluster, POD, line.fault.name, line.fault.namespace)
+        return LogFeed(pod.name, LogQuery(targets=(pod,), tail=TAIL))
     if line.instance:
         target = Target(cluster, POD, line.instance, line.component.namespace)
         query = LogQuery(targets=(target,), container=line.container, tail=TAIL)

@@ -12,7 +12,7 @@ from tui.state.shared import SharedState
 from tui.state.statuses import EnvironmentStatuses
 from tui.state.tree import TreeLine
 from tui.widgets.glyphs import FAULTS, TONE_OF, Glyphs, State
-from tui.widgets.health import component_state, environment_state
+from tui.widgets.health import component_state, environment_state, others_state
 from tui.widgets.text import EMPTY, Line, Span, shorten, spread, width_of
 
 _LONGEST_FACT = 24
@@ -88,13 +88,14 @@ def _share(label: str, share: float) -> Line:
 def _problems(statuses: EnvironmentStatuses, glyphs: Glyphs, short: bool) -> Iterator[Span]:
     """The number of components in each bad state.
 
-    An environment that is stale, or whose fault is in no component, counts as one.
+    A cluster's other workloads count as one. So does an environment that is stale, or whose fault is in no component.
     """
     shown: tuple[State, ...] = (*FAULTS, "stale")
     counts: Counter[State] = Counter()
     for branch in statuses:
         states = (component_state(branch.status, component) for component in branch.status.components)
-        faults = [state for state in states if state in shown] or [environment_state(branch.status)]
+        others = (others_state(branch.status, component) for component in branch.status.components)
+        faults = [state for state in (*states, *others) if state in shown] or [environment_state(branch.status)]
         counts.update(faults if branch.stale_since is None else ["stale"])
     for state in shown:
         if counts[state]:

@@ -14,7 +14,7 @@ from core.api.objects import ClusterRef, Target
 from core.api.tables import LiveRow, TableQuery
 from core.support.lazy_dataclasses import dataclass
 from tui.state.command_parser import FIELDS, OWNER, Command
-from tui.state.live_targets import clusters_of, namespaces_of, pod_labels
+from tui.state.live_targets import clusters_of, namespaces_of, pod_labels, target_of
 from tui.state.tree import TreeLine
 
 
@@ -61,6 +61,10 @@ def default_view(line: TreeLine | None) -> ObjectView | None:
         return ObjectView(TableQuery(clusters, "pods", line.namespaces), follows=_is_whole(line))
     if line.node is not None:
         return pods_of_node(clusters[0], line.node.name)
+    if line.fault is not None and (target := target_of(line)):
+        return view_of_object(target)
+    if line.kind == "undeclared":
+        return ObjectView(TableQuery(clusters, "pods"), f"pods of {clusters[0]}")
     if line.kind in ("control-plane", "workers", "pool", "gateways"):
         return ObjectView(TableQuery(clusters, "nodes"), f"nodes of {clusters[0]}")
     if line.component is not None and line.component.kind == "KubernetesPod":
@@ -83,7 +87,7 @@ def events_view(line: TreeLine | None) -> ObjectView | None:
         return None
     if line.cluster is not None:
         return ObjectView(TableQuery(clusters, "events", line.namespaces), follows=_is_whole(line))
-    name = line.node.name if line.node is not None else line.instance
+    name = line.node.name if line.node is not None else line.fault.name if line.fault else line.instance
     fields = f"involvedObject.name={name}" if name else ""
     return ObjectView(
         TableQuery(clusters, "events", namespaces_of(line), fields=fields), f"events of {name or line.key[-1]}"

@@ -364,8 +364,8 @@ class ObjectsTab(NamespaceKeys):
         self._explain()
 
     def _explain(self) -> None:
-        """Say why the object under the cursor is broken while only such objects are shown."""
-        row = self.row if self.lines.table.only_faults else None
+        """Say why the object under the cursor is broken, if only such objects are shown or its row does not tell."""
+        row = self.row if self.lines.table.only_faults or (self.row and self.row.fault) else None
         self.query_one(ReasonLine).explain(row.target if row is not None else None)
 
     def _build_lines(self, width: int) -> list[Line]:

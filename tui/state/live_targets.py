@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 
-from core.api.health import REACHABLE, failing_gateways
+from core.api.health import REACHABLE, failing_gateways, unmet_conditions
 from core.api.objects import ClusterRef, Kind, Target
-from core.api.status import ComponentStatus, EnvironmentStatus
+from core.api.status import ComponentStatus, EnvironmentStatus, ObjectFault
 from tui.state.tree_line import TreeLine, is_in_group
 from tui.widgets.glyphs import FAULTS
 from tui.widgets.health import component_state
@@ -20,6 +20,12 @@ WORKLOADS: Mapping[str, Kind] = {
     "Pod": POD,
 }
 """The kinds of objects that a declared pod may be, by the name in its document."""
+
+_WITH_FAULTS: Mapping[str, Kind] = {
+    **WORKLOADS,
+    "Service": Kind("Service", "services", "v1", True, ("svc",)),
+    "Ingress": Kind("Ingress", "ingresses", "networking.k8s.io/v1", True, ("ing",)),
+}
 
 
 def cluster_of(line: TreeLine | None) -> ClusterRef | None:
@@ -72,15 +78,23 @@ def namespaces_of(line: TreeLine) -> tuple[str, ...]:
 
 
 def target_of(line: TreeLine | None) -> Target | None:
-    """The live object of a line: a machine's node, a pod of a replica or container, a namespace; otherwise None."""
+    """The live object of a line: a machine's node, a pod of a replica or container, a namespace or a broken object."""
     cluster = cluster_of(line)
     if line is None or cluster is None:
         return None
     if line.kind == "namespace":
         return Target(cluster, NAMESPACE, line.name, uid=line.uid)
+    if line.fault is not None:
+        return next(_broken_objects(cluster, [line.fault]), None)
     if line.node is not None:
         return Target(cluster, NODE, line.node.name, uid=line.uid)
     return _pod(cluster, line) if line.instance else None
+
+
+def _broken_objects(cluster: ClusterRef, faults: Iterable[ObjectFault]) -> Iterator[Target]:
+    """A newer server may name other kinds."""
+    known = (fault for fault in faults if fault.kind in _WITH_FAULTS)
+    return (Target(cluster, _WITH_FAULTS[fault.kind], fault.name, fault.namespace, fault.uid) for fault in known)
 
 
 def _pod(cluster: ClusterRef, line: TreeLine) -> Target:
@@ -118,8 +132,18 @@ def _unhealthy_parts(line: TreeLine) -> Iterator[Target]:
     for part in parts if chosen is None or line.is_component else ():
         target = workload_of(environment.environment, part)
         if target is not None and component_state(environment, part) in FAULTS:
-            yield next(_lost_gateways(environment, part), target)
+            yield from _lost_gateways(environment, part)
+            yield from _faults_of(environment, part) if not unmet_conditions(part) else ()
+            yield target
+    for part in parts if chosen is None or line.is_component or line.kind == "undeclared" else ():
+        yield from _faults_of(environment, part) if line.kind != "undeclared" or part is chosen else ()
     yield from (target for target, node in nodes if node.ready and node.note)
+
+
+def _faults_of(environment: EnvironmentStatus, part: ComponentStatus) -> Iterator[Target]:
+    """The broken objects that no condition covers."""
+    cluster = ClusterRef(environment.environment, part.cluster or part.name)
+    return _broken_objects(cluster, part.others.faults if part.others else part.faults)
 
 
 def _lost_gateways(environment: EnvironmentStatus, workload: ComponentStatus) -> Iterator[Target]:

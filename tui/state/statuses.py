@@ -122,6 +122,7 @@ def _last_seen(component: ComponentStatus, last: ComponentStatus | None, taken_a
         component,
         nodes=last.nodes,
         instances=last.instances,
+        others=last.others,
         ready_replicas=last.ready_replicas,
         seen=last.seen or taken_at,
     )

@@ -19,6 +19,8 @@ from tui.widgets.health import (
     fault_state,
     instance_state,
     node_state,
+    object_state,
+    others_state,
     worst,
 )
 from tui.widgets.text import format_count
@@ -128,6 +130,20 @@ def _cluster_lines(branch: Branch, cluster: ComponentStatus, parent: LineKey, no
     for component in branch.status.components:
         if component.cluster == cluster.name:
             yield from _pod_lines(branch, component, key, now)
+    yield from _undeclared_lines(aged, cluster, (*key, "other workloads"))
+
+
+def _undeclared_lines(branch: Branch, cluster: ComponentStatus, key: LineKey) -> Iterator[TreeLine]:
+    """What no document declares, if there is any; it opens to the objects that are broken."""
+    if (others := cluster.others) is None or not (others.workloads or others.broken or others.trouble):
+        return
+    note = "cannot be read" if others.trouble else format_count(others.broken, "fault") if others.broken else ""
+    state, name = others_state(branch.status, cluster), key[-1] if note else f"{key[-1]} {others.workloads}"
+    yield TreeLine(key, "undeclared", 2, state, name, branch, note, component=cluster, expandable=bool(others.faults))
+    for fault in others.faults:
+        name, state = f"{fault.namespace}/{fault.name}", object_state(branch.status, fault)
+        place = (*key, f"{fault.kind} {name}")
+        yield TreeLine(place, "fault", 3, state, name, branch, "", fault.kind, cluster, uid=fault.uid, fault=fault)
 
 
 def _aged_note(component: ComponentStatus, aged: Branch, now: float) -> str:

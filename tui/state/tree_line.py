@@ -7,7 +7,7 @@ from typing import Literal
 
 from core.actions import Selection, Subject
 from core.api.objects import ClusterRef
-from core.api.status import ComponentStatus, EnvironmentStatus, NodeStatus
+from core.api.status import ComponentStatus, EnvironmentStatus, NodeStatus, ObjectFault
 from core.support.lazy_dataclasses import dataclass
 from tui.state.statuses import Branch
 from tui.widgets.glyphs import State
@@ -26,6 +26,8 @@ LineKind = Literal[
     "container",
     "pod-container",
     "other",
+    "undeclared",
+    "fault",
     "more",
     "context",
     "namespace",
@@ -47,6 +49,8 @@ _SUBJECTS: Mapping[LineKind, tuple[Subject, ...]] = {
     "pod-container": ("pod", "environment"),
     "more": ("environment",),
     "other": ("environment",),
+    "undeclared": ("environment",),
+    "fault": (),
     "context": (),
     "namespace": (),
     "group": (),
@@ -62,6 +66,7 @@ class TreeLine:
     `node`, `instance`, `container` and `pool` are set for machines, replicas, containers and pools of workers.
     `cluster` and `namespaces` (all if empty) are set for contexts of kubeconfigs. A line that is not `expanded` is
     collapsed until the user opens it. `uid` is that of its live object, so that actions never hit a namesake.
+    `fault` is set below a cluster's other workloads.
     """
 
     key: LineKey
@@ -82,6 +87,7 @@ class TreeLine:
     cluster: ClusterRef | None = None
     namespaces: tuple[str, ...] = ()
     uid: str = ""
+    fault: ObjectFault | None = None
 
     @property
     def environment(self) -> EnvironmentStatus:
@@ -111,6 +117,8 @@ class TreeLine:
             "replica": "pod",
             "pod-container": "container",
             "other": self.tag,
+            "undeclared": "part of a cluster",
+            "fault": self.tag,
             "host": self.tag,
         }.get(self.kind, self.kind)
 

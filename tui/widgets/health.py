@@ -13,6 +13,7 @@ from core.api.status import (
     EnvironmentStatus,
     InstanceStatus,
     NodeStatus,
+    ObjectFault,
 )
 from tui.widgets.glyphs import State
 
@@ -51,7 +52,9 @@ def environment_state(environment: EnvironmentStatus) -> State:
         return _ENVIRONMENT[environment.status]
     verdict = verdict_of(environment)
     if verdict.health == "well":
-        return worst(["ready", *(component_state(environment, component) for component in environment.components)])
+        parts = environment.components
+        others = (fault_state(environment) for part in parts if part.others and part.others.broken)
+        return worst(["ready", *(component_state(environment, part) for part in parts), *others])
     return "unknown" if verdict.cause == NOT_CHECKED else _OF_HEALTH[verdict.health]
 
 
@@ -73,7 +76,20 @@ def component_state(environment: EnvironmentStatus, component: ComponentStatus) 
     if not component.conditions:
         return "planned" if environment.status in ("new", "pending") else "unknown"
     unmet = (condition for condition in component.conditions if condition.status != "True")
-    return worst(["ready", *(condition_state(environment, component, condition) for condition in unmet)])
+    faults = [fault_state(environment)] if component.faults else []
+    return worst(["ready", *(condition_state(environment, component, condition) for condition in unmet), *faults])
+
+
+def object_state(environment: EnvironmentStatus, fault: ObjectFault) -> State:
+    """The state of a broken object, unless a run may be about to mend it."""
+    return "working" if environment.status in LIVE_RUN else _OF_HEALTH.get(fault.health, "degraded")
+
+
+def others_state(environment: EnvironmentStatus, cluster: ComponentStatus) -> State:
+    """The state of what a cluster runs beside its document."""
+    if cluster.others is None or cluster.others.trouble:
+        return "stale" if cluster.others else "unknown"
+    return worst(["ready", *(object_state(environment, fault) for fault in cluster.others.faults)])
 
 
 def fault_state(environment: EnvironmentStatus) -> State:
@@ -108,6 +124,8 @@ def instance_state(instance: InstanceStatus) -> State:
     """A replica's state; "Init:1/2" is progress, "Init:Error" is not."""
     if instance.ready:
         return "ready"
+    if instance.stuck and (instance.status in _NOT_READY or instance.status.removeprefix("Init:")[:1].isdigit()):
+        return "degraded" if instance.node else "failed"
     return (
         "working" if instance.status.removeprefix("Init:")[:1].isdigit() else _NOT_READY.get(instance.status, "failed")
     )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from datetime import UTC, datetime
 from functools import partial
 
 from core.api.status import ApplicationStatus, ComponentStatus, ConditionStatus, InstanceStatus
@@ -15,8 +16,9 @@ from core.environment.kinds.probing import probe_in_cluster
 from core.environment.restricted_deployment import Restriction
 from core.kube.client import paths
 from core.kube.client.api import Cluster
+from core.kube.diagnosis.pods import overdue
 from core.kube.rows import PodRow
-from core.kube.rows.status_text import age_seconds, pod_ready, pod_summary, seconds_since
+from core.kube.rows.status_text import age_seconds, is_unschedulable, pod_ready, pod_summary, seconds_since
 from core.model.phases import Phase
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.scope import Scope
@@ -123,6 +125,7 @@ def _instance(row: PodRow) -> InstanceStatus:
         restarted_seconds=None if summary.restarted is None else seconds_since(summary.restarted),
         containers=tuple(container.name for container in row.spec.containers),
         uid=row.metadata.uid,
+        stuck=is_unschedulable(row) or overdue(row, datetime.now(UTC)) is not None,
     )
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from core.api.health import NOT_CHECKED, with_health
 from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus
@@ -21,6 +22,9 @@ from core.model.environment import Environment
 from core.model.schema.components import Component
 from core.store.environments import EnvironmentRecord
 from core.support.errors import Trouble
+
+if TYPE_CHECKING:
+    from core.environment.visits.pace import Pace
 
 
 def declared_status(record: EnvironmentRecord, environment: Environment | None) -> EnvironmentStatus:
@@ -51,9 +55,11 @@ def declared_status(record: EnvironmentRecord, environment: Environment | None) 
     )
 
 
-async def live_status(context: EnvironmentContext, record: EnvironmentRecord) -> EnvironmentStatus:
+async def live_status(
+    context: EnvironmentContext, record: EnvironmentRecord, pace: Pace | None = None
+) -> EnvironmentStatus:
     """The current status of every component; what does not answer becomes a condition."""
-    status = with_health(replace(await _observed(context, record), cause=""))
+    status = with_health(replace(await _observed(context, record, pace), cause=""))
     if status.health == "well":
         return status
     from core.environment.status.causes import with_diagnosis
@@ -61,7 +67,7 @@ async def live_status(context: EnvironmentContext, record: EnvironmentRecord) ->
     return await with_diagnosis(context, status)
 
 
-async def _observed(context: EnvironmentContext, record: EnvironmentRecord) -> EnvironmentStatus:
+async def _observed(context: EnvironmentContext, record: EnvironmentRecord, pace: Pace | None) -> EnvironmentStatus:
     conditions = backup_conditions(context.store, record.name, time.time())
     conditions += small_part_conditions(context.store, record.name)
     declared = replace(declared_status(record, context.environment), conditions=conditions)
@@ -77,13 +83,16 @@ async def _observed(context: EnvironmentContext, record: EnvironmentRecord) -> E
             for component in context.environment.components
         )
         return replace(declared, components=unseen, trouble=str(trouble) or "the provider does not answer")
+    from core.environment.status.workloads import survey_clusters, with_faults
     from core.environment.visits.evidence import gather_evidence, with_evidence
 
     probes = asyncio.gather(*(_probe(context, component) for component in context.environment.components))
-    parts, evidence, statuses, data = await asyncio.gather(
-        probes, gather_evidence(context), read_statuses(context), gather_data(context)
+    parts, evidence, statuses, data, surveys = await asyncio.gather(
+        probes, gather_evidence(context, pace), read_statuses(context), gather_data(context), survey_clusters(context)
     )
     parts = [with_data(context, part, data.get(part.name, ()), statuses) for part in parts]
+    for cluster, survey in surveys.items():
+        parts = with_faults(parts, cluster, survey)
     conditions += rehearsal_conditions(context.store, context.environment, statuses)
     declared = replace(declared, conditions=(*conditions, *schedule_conditions(context, statuses, time.time())))
     return replace(declared, components=with_evidence(parts, evidence, context.name), taken=time.time())

@@ -18,8 +18,8 @@ DEBOUNCE = 0.3
 MAX_INTERVAL = 15.0
 """Seconds between updates without a change: machines and etcd send no events, and a fault must show in 30."""
 
-RETRY_INTERVAL = 4.0
-"""The same after a failed update, so that a recovery is seen quickly."""
+RETRY_INTERVAL = 5.0
+"""The same after a failed update, so that a recovery is seen quickly; no sooner does an application get a request."""
 
 
 def next_wait(before: EnvironmentStatus, status: EnvironmentStatus, wait: float) -> float:

@@ -18,14 +18,12 @@ from core.environment.visits.backends import Backend, Objects, read_objects
 from core.environment.visits.certificates import expiry, handshake
 from core.environment.visits.firewall import watching_firewalls
 from core.environment.visits.hops import Answers, Servers, Trial, Way
+from core.environment.visits.pace import AT_ONCE, PATIENCE, Ask, Pace
 from core.environment.visits.route import Entrance, Route
 from core.environment.visits.routes import API_SECONDS, entrances, has_api
 from core.machines.ssh.connection import Connection
 from core.support.errors import Trouble, Unknown
 from core.support.visitor import TIMEOUT, Answer, Request
-
-_PATIENCE = 5.0
-"""Seconds for the second requests to an application, which may only be slow."""
 
 _MAX_TRIALS = 20
 """The number of routes whose hops are tried from one entrance; so many failing ports have a common cause."""
@@ -35,7 +33,8 @@ _MAX_TRIALS = 20
 class Finding:
     """The health of a route, with its cause; "unknown" without evidence. `through` are the entrances that serve it.
 
-    A `gap` is in the route's objects, so that no request is needed to know of it.
+    A `gap` is in the route's objects, so that no request is needed to know of it. `seconds` are those of the slowest
+    page that was served.
     """
 
     route: Route
@@ -43,6 +42,7 @@ class Finding:
     cause: str = ""
     through: tuple[str, ...] = ()
     gap: bool = False
+    seconds: float | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,12 +52,13 @@ class _Visit:
     machine: str
     served: bool | None
     fault: str = ""
+    answers: Sequence[Answer] = ()
 
 
-async def check_routes(context: EnvironmentContext, routes: Sequence[Route]) -> list[Finding]:
+async def check_routes(context: EnvironmentContext, routes: Sequence[Route], pace: Pace = AT_ONCE) -> list[Finding]:
     """A finding for each route, after `context.observe`. Machines that did not answer then are not asked."""
     sites = [list(group) for _, group in groupby(sorted(routes, key=_site), key=_site)]
-    findings = await asyncio.gather(*(_check_site(context, group) for group in sites))
+    findings = await asyncio.gather(*(_check_site(context, group, pace) for group in sites))
     return [finding for of_site in findings for finding in of_site]
 
 
@@ -65,12 +66,12 @@ def _site(route: Route) -> str:
     return route.site
 
 
-async def _check_site(context: EnvironmentContext, routes: Sequence[Route]) -> list[Finding]:
+async def _check_site(context: EnvironmentContext, routes: Sequence[Route], pace: Pace) -> list[Finding]:
     objects = await _objects(context, routes)
     gaps = {route: gap for route in routes if objects and (gap := objects.gap(route))}
     visited = [each for each in routes if each.port and each not in gaps and not (objects and objects.is_foreign(each))]
     doors = [entrance for entrance in entrances(context, routes[0]) if entrance.machine in context.facts]
-    by_entrance = await asyncio.gather(*(_visit(context, door, visited, objects or Objects()) for door in doors))
+    by_entrance = await asyncio.gather(*(_visit(context, door, visited, objects or Objects(), pace) for door in doors))
     visits = {route: [of_entrance[route] for of_entrance in by_entrance] for route in visited}
     return [
         Finding(route, "down", gaps[route], gap=True) if route in gaps else _finding(route, visits.get(route, ()))
@@ -80,10 +81,12 @@ async def _check_site(context: EnvironmentContext, routes: Sequence[Route]) -> l
 
 def _finding(route: Route, visits: Sequence[_Visit]) -> Finding:
     through = tuple(visit.machine for visit in visits if visit.served)
+    pages = (answer for visit in visits for answer in visit.answers if answer.status and route.accepts(answer))
+    seconds = max((answer.seconds for answer in pages), default=None)
     if faults := [visit.fault for visit in visits if visit.fault and visit.served is not None]:
-        return Finding(route, "degraded" if through else "down", faults[0], through)
+        return Finding(route, "degraded" if through else "down", faults[0], through, seconds=seconds)
     if through:
-        return Finding(route, "well", through=through)
+        return Finding(route, "well", through=through, seconds=seconds)
     return Finding(route, "unknown", visits[0].fault if visits else "")
 
 
@@ -97,12 +100,12 @@ async def _objects(context: EnvironmentContext, routes: Sequence[Route]) -> Obje
 
 
 async def _visit(
-    context: EnvironmentContext, entrance: Entrance, routes: Sequence[Route], objects: Objects
+    context: EnvironmentContext, entrance: Entrance, routes: Sequence[Route], objects: Objects, pace: Pace
 ) -> dict[Route, _Visit]:
     if not routes:
         return {}
     try:
-        visitor = _Visitor(context, entrance, objects, await context.connections.get(entrance.machine))
+        visitor = _Visitor(context, entrance, objects, await context.connections.get(entrance.machine), pace)
         return await visitor.visit(routes)
     except (Trouble, OSError) as trouble:
         return dict.fromkeys(routes, _Visit(entrance.machine, None, f"no request can be sent: {trouble}"))
@@ -116,6 +119,7 @@ class _Visitor:
     entrance: Entrance
     objects: Objects
     connection: Connection
+    pace: Pace
 
     async def visit(self, routes: Sequence[Route]) -> dict[Route, _Visit]:
         """A route with a pod on a silent machine gets its trial at once, so that nobody waits for that twice."""
@@ -127,9 +131,10 @@ class _Visitor:
         )
         outcomes = {self._way(route, servers): answer for route, answer in answers.items()}
         trials = [Trial(self._way(route, servers), early, {}, self._silent) for route in risky]
-        trials += await self._try(outcomes, TIMEOUT if self._silent else _PATIENCE)
+        trials += await self._try(outcomes, TIMEOUT if self._silent else PATIENCE)
         visits = {way.route: _at_first_sight(way, answer) for way, answer in outcomes.items()}
-        visits |= {trial.way.route: _Visit(self.entrance.machine, trial.is_served, trial.fault()) for trial in trials}
+        for trial in trials:
+            visits[trial.way.route] = _Visit(self.entrance.machine, trial.is_served, trial.fault(), trial.visits())
         return visits | {
             route: _Visit(self.entrance.machine, not route.tls, fault)
             for route, fault in expired.items()
@@ -144,8 +149,9 @@ class _Visitor:
         """The answer at the entrance for each route, and for each host name whether its certificate has expired."""
         hosted = {route: handshake(route, self.entrance) for route in routes if route.host}
         visits = {route: route.request(self.entrance.address) for route in routes}
-        requests = list(dict.fromkeys([*visits.values(), *hosted.values()]))
-        answers, now = dict(zip(requests, await ask_from(self.connection, requests), strict=True)), datetime.now(UTC)
+        routes_of = {request: route for route, request in (*visits.items(), *hosted.items())}
+        answers = dict(zip(routes_of, await self._send([*routes_of.items()]), strict=True))
+        now = datetime.now(UTC)
         expired = {route: expiry(route, answers[request], now) for route, request in hosted.items()}
         return {route: answers[request] for route, request in visits.items()}, expired
 
@@ -159,14 +165,22 @@ class _Visitor:
 
     async def _ask_along(self, routes: Sequence[Route], patience: float) -> Answers:
         """The answers at each hop of the routes; a pod that several of them share gets one knock."""
-        requests: list[Request] = []
+        requests: list[tuple[Request, Route]] = []
         for route in routes:
-            known = set(requests)
-            requests += [each for each in self._way(route).requests(patience) if each not in known]
+            known = {request for request, _ in requests}
+            requests += [(each, route) for each in self._way(route).requests(patience) if each not in known]
         answers: dict[Request, list[Answer]] = {}
-        for request, answer in zip(requests, await ask_from(self.connection, requests), strict=True):
+        for (request, _), answer in zip(requests, await self._send(requests), strict=True):
             answers.setdefault(request, []).append(answer)
         return answers
+
+    async def _send(self, requests: Sequence[tuple[Request, Route]]) -> list[Answer]:
+        door, machine = self.entrance.address, self.entrance.machine
+        asks = [
+            Ask(request, route.name, "entrance" if request.address == door else "pod", machine)
+            for request, route in requests
+        ]
+        return await self.pace.ask(partial(ask_from, self.connection), asks)
 
     def _way(self, route: Route, servers: Servers | None = None) -> Way:
         if route.container:
@@ -178,7 +192,7 @@ class _Visitor:
 def _at_first_sight(way: Way, answer: Answer) -> _Visit:
     name = way.entrance.machine
     if way.route.accepts(answer) and (way.route.is_http or way.route.container or any(way.targets.values())):
-        return _Visit(name, True)
+        return _Visit(name, True, answers=(answer,))
     return _Visit(name, False, f"a request through {name} fails ({'no pod' if answer.served else answer.text})")
 
 

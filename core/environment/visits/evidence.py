@@ -5,13 +5,15 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 
 from core.api.health import MACHINES_ANSWER, NONE_ANSWERS, own_conditions
-from core.api.status import OUT_OF_REACH, SERVED, ComponentStatus, ConditionStatus
+from core.api.status import OUT_OF_REACH, SERVED, ApplicationStatus, ComponentStatus, ConditionStatus, Health
 from core.cluster.health.conditions import ready_condition
 from core.environment.context import EnvironmentContext
 from core.environment.visits.checking import Finding, check_routes
 from core.environment.visits.outside import View, look_from_here, rule_against_everybody
+from core.environment.visits.pace import AT_ONCE, Pace
 from core.environment.visits.pod_network import pod_network_conditions
 from core.environment.visits.route import Route
 from core.environment.visits.routes import find_routes
@@ -21,6 +23,7 @@ from core.support.spelling import counted
 
 _SHOWN = 3
 _MAX_LOOKS = 4
+_WORST_FIRST: tuple[Health, ...] = ("down", "degraded", "well")
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,16 +35,17 @@ class Evidence:
     network: Mapping[str, tuple[ConditionStatus, ...]] = field(default_factory=dict)
 
 
-async def gather_evidence(context: EnvironmentContext) -> Evidence:
+async def gather_evidence(context: EnvironmentContext, pace: Pace | None = None) -> Evidence:
     """Send all requests side by side, after `context.observe`."""
     networks = asyncio.gather(*(pod_network_conditions(context, cluster) for cluster in context.clusters.values()))
-    (findings, views), conditions = await asyncio.gather(_visit(context), networks)
+    pace = pace or AT_ONCE
+    (findings, views), conditions = await asyncio.gather(pace.round(partial(_visit, context, pace)), networks)
     return Evidence(findings, views, dict(zip(context.clusters, conditions, strict=True)))
 
 
-async def _visit(context: EnvironmentContext) -> tuple[list[Finding], list[View]]:
+async def _visit(context: EnvironmentContext, pace: Pace) -> tuple[list[Finding], list[View]]:
     routes = await find_routes(context)
-    findings, views = await asyncio.gather(check_routes(context, routes), look_from_here(context, routes))
+    findings, views = await asyncio.gather(check_routes(context, routes, pace), look_from_here(context, routes, pace))
     by_route = {view.route: view for view in views}
     closed = [each for each in findings if each.health == "well" and _is_closed(by_route.get(each.route))]
     blocked = await asyncio.gather(*(_blocked(context, each, by_route[each.route]) for each in closed[:_MAX_LOOKS]))
@@ -89,7 +93,6 @@ def _with_conditions(component: ComponentStatus, evidence: Evidence, deploy: str
     # The component's own conditions tell more about an application without a ready replica.
     findings = [each for each in evidence.findings if each.route.component == component.name]
     findings = [each for each in findings if each.route.application not in lost]
-    down = {finding.route.application for finding in findings if finding.health == "down"}
     working = {finding.route for finding in findings if finding.health != "down"}
     views = [view for view in evidence.views if view.route in working]
     conditions = (
@@ -103,9 +106,17 @@ def _with_conditions(component: ComponentStatus, evidence: Evidence, deploy: str
             *_own_conditions(component, evidence),
             *(replace(each, message=_safe(each.message)) for each in conditions),
         ),
-        applications=tuple(
-            replace(each, reachable=False) if each.name in down else each for each in component.applications
-        ),
+        applications=tuple(_as_visited(application, findings) for application in component.applications),
+    )
+
+
+def _as_visited(application: ApplicationStatus, findings: Sequence[Finding]) -> ApplicationStatus:
+    own = [finding for finding in findings if finding.route.application == application.name]
+    return replace(
+        application,
+        reachable=application.reachable and not any(finding.health == "down" for finding in own),
+        served=next((health for health in _WORST_FIRST if any(each.health == health for each in own)), "unknown"),
+        answer_seconds=max((round(each.seconds, 4) for each in own if each.seconds is not None), default=None),
     )
 
 

@@ -94,7 +94,7 @@ class Trial:
     def is_served(self) -> bool:
         """Whether at least some visitors are served."""
         if self.way.route.is_http:
-            return len(self._failures()) < len(self._visits())
+            return len(self._failures()) < len(self.visits())
         if self.way.route.container is not None:
             return self._knocked(self.way.door).served and not self._unreached(self.way.backends)
         known = {(backend.address, backend.port): backend for backend in self.way.next_hop}
@@ -108,7 +108,8 @@ class Trial:
         hops = (self._at_entrance, self._at_next_hop, self._at_application, self._at_controller)
         return next((text for hop in hops if (text := hop())), "") or self._unexplained()
 
-    def _visits(self) -> Sequence[Answer]:
+    def visits(self) -> Sequence[Answer]:
+        """The pages that came through the entrance."""
         route = self.way.route
         return self.answers[route.request(self.way.entrance.address, self.patience)] if route.is_http else ()
 
@@ -116,7 +117,7 @@ class Trial:
         """The 404 of Go's server is the ingress controller's if the application itself answers otherwise."""
         has_page = any(answer.served and not answer.no_route for _, answer in self._pages())
         is_unrouted = self.way.route.ingress and has_page
-        return [each for each in self._visits() if not each.served or (is_unrouted and each.no_route)]
+        return [each for each in self.visits() if not each.served or (is_unrouted and each.no_route)]
 
     def _knocked(self, request: Request) -> Answer:
         return self.answers.get(request, [Answer()])[0]
@@ -125,6 +126,10 @@ class Trial:
         return [(each, answer) for each in backends if not (answer := self._knocked(_knock(each))).served]
 
     def _pages(self) -> list[tuple[Backend, Answer]]:
+        return [(backend, answer) for backend, answer in self._asked_pods() if answer.status or answer.error]
+
+    def _asked_pods(self) -> list[tuple[Backend, Answer]]:
+        """A pod whose page has not had its turn has only answered a knock."""
         requests = ((backend, _page(self.way.route, backend, self.patience)) for backend in self.way.backends)
         return [(backend, self.answers[page][0]) for backend, page in requests if page and page in self.answers]
 
@@ -178,7 +183,7 @@ class Trial:
 
     def _at_controller(self) -> str:
         way, failures = self.way, self._failures()
-        if not (way.controllers and failures):
+        if not (way.controllers and failures) or self._pages() != self._asked_pods():
             return ""
         if failures[0].no_route:
             return "the ingress controller has no route for it; see its logs in kube-system"

@@ -12,6 +12,7 @@ from ipaddress import ip_address
 from core.cluster.dns_records import gateways_ipv6
 from core.environment.context import EnvironmentContext
 from core.environment.visits.firewall import blame, watching_firewalls
+from core.environment.visits.pace import Ask, Pace
 from core.environment.visits.route import Entrance, Route
 from core.environment.visits.routes import entrances, is_in_sight
 from core.machines.observed import HostFacts
@@ -35,7 +36,7 @@ class View:
         return self.route.accepts(answer) or answer.error.startswith(UNTRUSTED)
 
 
-async def look_from_here(context: EnvironmentContext, routes: Sequence[Route]) -> list[View]:
+async def look_from_here(context: EnvironmentContext, routes: Sequence[Route], pace: Pace) -> list[View]:
     """The views of the public routes, and of those whose entrances cannot be asked themselves.
 
     A name is only resolved. Requests go to the environment's own addresses, never to where a wrong record leads.
@@ -45,11 +46,12 @@ async def look_from_here(context: EnvironmentContext, routes: Sequence[Route]) -
     routes = [route for route in routes if not (route.limited or _is_only_simulated(context, route))]
     doors = {route: of_sites[route.site] for route in routes if route.port and (route.is_http or CAN_KNOCK)}
     doors = {route: each for route, each in doors.items() if each and (route.public or _all_silent(context, each))}
-    requests = list(dict.fromkeys(_request(route, door) for route, each in doors.items() for door in each))
+    requests = {_request(route, door): route.name for route, each in doors.items() for door in each}
+    asks = [Ask(request, application, "outside") for request, application in requests.items()]
     names = list(
         {name for route, each in doors.items() if route.host for door in each for name in (route.host, door.public)}
     )
-    answers, resolved = await asyncio.gather(ask_all(requests), asyncio.gather(*map(_resolve, names)))
+    answers, resolved = await asyncio.gather(pace.ask(ask_all, asks), asyncio.gather(*map(_resolve, names)))
     by_request, addresses = dict(zip(requests, answers, strict=True)), dict(zip(names, resolved, strict=True))
     views = (View(route, {door: by_request[_request(route, door)] for door in each}) for route, each in doors.items())
     return [View(view.route, view.answers, _wrong_name(context, view, addresses) or _failure(view)) for view in views]

@@ -16,7 +16,7 @@ from core.kube.client.api import Cluster
 from core.kube.client.selectors import selector_of
 from core.kube.diagnosis.facts import Facts
 from core.kube.diagnosis.nodes import diagnose_node
-from core.kube.diagnosis.objects import Autoscaler, Claim, Job, Namespace, Node, Pod, Workload
+from core.kube.diagnosis.objects import Autoscaler, Claim, Job, Namespace, Node, Pod, Slice, Workload
 from core.kube.diagnosis.other_kinds import (
     diagnose_autoscaler,
     diagnose_conditions,
@@ -27,7 +27,13 @@ from core.kube.diagnosis.other_kinds import (
 from core.kube.diagnosis.phrases import count_noun
 from core.kube.diagnosis.pods import diagnose_pod
 from core.kube.diagnosis.reading import Reader
-from core.kube.diagnosis.services import SERVICE_NAME, diagnose_ingress, diagnose_service
+from core.kube.diagnosis.services import (
+    SERVICE_NAME,
+    backends_by_service,
+    diagnose_ingress,
+    diagnose_service,
+    without_backend,
+)
 from core.kube.diagnosis.volumes import diagnose_claim
 from core.kube.diagnosis.workloads import (
     diagnose_cron_job,
@@ -37,7 +43,7 @@ from core.kube.diagnosis.workloads import (
     pod_findings,
     replica_counts,
 )
-from core.kube.rows import CronJobRow, DaemonSetRow, EndpointSliceRow, IngressRow, ServiceRow
+from core.kube.rows import CronJobRow, DaemonSetRow, IngressRow, ServiceRow
 from core.kube.rows.status_text import pod_ready, pod_summary
 from core.kube.tables.kinds import ENDPOINT_SLICE, JOB, SERVICE
 from core.support.periods import age_text
@@ -142,6 +148,8 @@ async def _service(reader: Reader, target: Target) -> Explanation:
     ready = sum(map(pod_ready, pods))
     facts, findings = await _diagnose_pods(reader, pods, None, target)
     own_findings = list(diagnose_service(target, service, pods, facts))
+    if not selector and (slices := await _slices(reader, target.namespace, [target.name])) is not None:
+        own_findings += without_backend(target, service, [*backends_by_service(slices)])
     effect = f"{target.name} has no backend" if pods and not ready and findings and not own_findings else ""
     healthy = f"{target.name} is healthy: it routes to {count_noun(ready, 'ready pod')}"
     return Explanation([*own_findings, *findings], healthy if selector else _no_known_problem(target), effect)
@@ -153,15 +161,19 @@ async def _ingress(reader: Reader, target: Target) -> Explanation:
     names = ingress.service_names
     read = (reader.cluster.read(paths.item(SERVICE.version, SERVICE.resource, target.namespace, name), ServiceRow)
             for name in names)  # fmt: skip
-    path = paths.collection(ENDPOINT_SLICE.version, ENDPOINT_SLICE.resource, target.namespace)
-    labels = f"{SERVICE_NAME} in ({','.join(names)})" if names else SERVICE_NAME
-    slices = reader.attempt("the endpoints", partial(reader.cluster.list, path, EndpointSliceRow, labels=labels), ())
+    slices = _slices(reader, target.namespace, names)
     facts, endpoints, services = await asyncio.gather(reader.facts((), target), slices, asyncio.gather(*read))
     backends = dict(zip(names, services, strict=True))
-    findings = list(diagnose_ingress(target, ingress, backends, endpoints, facts))
+    findings = list(diagnose_ingress(target, ingress, backends, endpoints or (), facts))
     return Explanation(
         findings, f"{target.name} is healthy: it routes to {count_noun(len(names), 'Service')} with ready pods"
     )
+
+
+async def _slices(reader: Reader, namespace: str, services: Sequence[str]) -> Sequence[Slice] | None:
+    path = paths.collection(ENDPOINT_SLICE.version, ENDPOINT_SLICE.resource, namespace)
+    labels = f"{SERVICE_NAME} in ({','.join(services)})" if services else SERVICE_NAME
+    return await reader.attempt("the endpoints", partial(reader.cluster.list, path, Slice, labels=labels), None)
 
 
 async def _claim(reader: Reader, target: Target) -> Explanation:
@@ -222,7 +234,7 @@ async def _diagnose_pods(
     reader: Reader, pods: Sequence[Pod], controller: Target | None, *objects: Target
 ) -> tuple[Facts, list[Finding]]:
     """The findings for many pods; related objects are read only for one example of each cause."""
-    samples = examples(pods, Facts(reader.ref, reader.now))
+    samples = examples(pods, Facts(reader.ref, reader.now, config_maps=await reader.config_maps(pods)))
     facts = await reader.facts([example.pod for example in samples], *objects, controller=controller)
     return facts, pod_findings(samples, facts)
 

@@ -9,7 +9,7 @@ from typing import Protocol
 
 from core.api.live.diagnosis import ActionLink, Evidence
 from core.api.objects import ClusterRef, Kind, Target
-from core.kube.diagnosis.objects import Claim, Condition, Node, Pod, StorageClass
+from core.kube.diagnosis.objects import Claim, Condition, ConfigMap, Node, Pod, StorageClass
 from core.kube.diagnosis.phrases import one_line
 from core.kube.rows import EventRow
 from core.kube.rows.status_text import event_time
@@ -34,7 +34,7 @@ class Facts:
     `events` are newest first, by the uid of their object, because a pod may have the name of its predecessor.
     `controllers` are the objects with the templates of the pods, by the uid of the pod: their images and limits are
     changed there.
-    `claims` and `classes` are None if they are unknown.
+    `claims` and `classes` are None if they are unknown. `config_maps` are by namespace and name.
     """
 
     cluster: ClusterRef
@@ -44,6 +44,7 @@ class Facts:
     claims: Mapping[str, Claim] | None = None
     classes: Sequence[StorageClass] | None = None
     controllers: Mapping[str, Target] = field(default_factory=dict)
+    config_maps: Mapping[tuple[str, str], ConfigMap] = field(default_factory=dict)
 
     def event(self, uid: str, reasons: Collection[str], containing: str = "") -> EventRow | None:
         """The newest event about this object with one of these reasons, and with this text in its message."""

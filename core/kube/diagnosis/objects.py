@@ -34,13 +34,44 @@ class Port(Part, frozen=True):
 
     container_port: int = 0
     name: str = ""
+    protocol: str = "TCP"
+
+
+class KeyReference(Part, frozen=True):
+    """A ConfigMap, or one of its keys."""
+
+    name: str = ""
+    key: str = ""
+
+
+class VariableSource(Part, frozen=True):
+    """Where the value of one variable, or of many, comes from."""
+
+    config_map_key_ref: KeyReference | None = None
+    config_map_ref: KeyReference | None = None
+
+
+class Variable(Part, frozen=True):
+    """A variable, without its value."""
+
+    value_from: VariableSource | None = None
+
+
+class Mount(Part, frozen=True):
+    """A volume of a container, or a part of it."""
+
+    name: str = ""
+    sub_path: str = ""
 
 
 class Container(rows.Container, frozen=True):
-    """A container with its resources and ports."""
+    """A container with its resources, its ports, and the sources of its settings."""
 
     resources: Resources = Resources()  # type: ignore[assignment]
     ports: tuple[Port, ...] = ()
+    env: tuple[Variable, ...] = ()
+    env_from: tuple[VariableSource, ...] = ()
+    volume_mounts: tuple[Mount, ...] = ()
 
 
 class Terminated(rows.Terminated, frozen=True):
@@ -75,12 +106,20 @@ class ClaimSource(Part, frozen=True):
     claim_name: str = ""
 
 
+class ConfigMapSource(Part, frozen=True):
+    """The ConfigMap of a volume; with `items`, its files have other names than its keys."""
+
+    name: str = ""
+    items: tuple[KeyReference, ...] = ()
+
+
 class Volume(Part, frozen=True):
-    """A volume with its claim."""
+    """A volume with its claim or its ConfigMap."""
 
     name: str
     persistent_volume_claim: ClaimSource | None = None
     ephemeral: dict[str, object] | None = None
+    config_map: ConfigMapSource | None = None
 
 
 class PodSpec(rows.PodSpec, frozen=True):
@@ -108,6 +147,44 @@ class Pod(rows.PodRow, frozen=True):
     metadata: Metadata
     spec: PodSpec = PodSpec()
     status: PodStatus = PodStatus()
+
+
+class OwnedKeys(Part, frozen=True):
+    """The keys of a ConfigMap that a manager owns, each as "f:KEY"."""
+
+    data: dict[str, object] = msgspec.field(default_factory=dict, name="f:data")
+    binary_data: dict[str, object] = msgspec.field(default_factory=dict, name="f:binaryData")
+
+
+class Manager(Part, frozen=True):
+    """An entry of `managedFields`."""
+
+    time: datetime | None = None
+    fields_v1: OwnedKeys = msgspec.field(default_factory=OwnedKeys)
+
+
+class ManagedMetadata(rows.Metadata, frozen=True):
+    """Metadata with the managers of fields."""
+
+    managed_fields: tuple[Manager, ...] = ()
+
+
+class ConfigMap(Part, frozen=True):
+    """A ConfigMap without its content."""
+
+    metadata: ManagedMetadata
+
+
+class Endpoint(rows.Endpoint, frozen=True):
+    """An endpoint with its pod."""
+
+    target_ref: ObjectReference = ObjectReference()
+
+
+class Slice(rows.EndpointSliceRow, frozen=True):
+    """An EndpointSlice."""
+
+    endpoints: tuple[Endpoint, ...] | None = None
 
 
 class NodeStatus(rows.NodeStatus, frozen=True):

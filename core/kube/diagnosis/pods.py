@@ -3,8 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from dataclasses import replace
+from datetime import datetime
 
 from core.api.live.diagnosis import ActionLink, Evidence, Finding
+from core.api.tables import Health
+from core.kube.diagnosis.configuration import older_than_configuration
 from core.kube.diagnosis.containers import diagnose_containers
 from core.kube.diagnosis.facts import Facts, condition_evidence, condition_of, event_evidence
 from core.kube.diagnosis.nodes import node_not_ready
@@ -12,12 +16,17 @@ from core.kube.diagnosis.objects import Pod
 from core.kube.diagnosis.phrases import duration, join_names, one_line, seconds_since
 from core.kube.diagnosis.scheduling import unscheduled
 from core.kube.diagnosis.volumes import cannot_mount, missing_volumes
+from core.kube.rows import PodRow
+from core.kube.rows.status_text import pod_summary
 from core.kube.tables.kinds import POD
 
 PodRule = Callable[[Pod, Facts], Iterator[Finding]]
 
 _OVERDUE_SECONDS = 30
 """Seconds after its grace period after which a pod that still exists is reported."""
+
+_SCHEDULING_SECONDS, _STARTING_SECONDS = 60, 300
+"""Seconds after which a pod should have a node, and should run."""
 
 _FAILURES = {
     "Evicted": ("evicted", "was evicted"),
@@ -33,7 +42,26 @@ _FAILURES = {
 
 def diagnose_pod(pod: Pod, facts: Facts) -> list[Finding]:
     """What is wrong with a pod: the first rule with findings gives the cause, later ones only symptoms."""
-    return next((findings for rule in POD_RULES if (findings := list(rule(pod, facts)))), [])
+    findings = next((findings for rule in POD_RULES if (findings := list(rule(pod, facts)))), [])
+    if (health := overdue(pod, facts.now)) is None:
+        return findings
+    waited = f" (for {duration(seconds_since(pod.metadata.creation_timestamp, facts.now))} now)"
+    return [
+        replace(each, text=each.text + waited, health=health) if each.health == "busy" else each for each in findings
+    ]
+
+
+def overdue(pod: PodRow, now: datetime) -> Health | None:
+    """The health of a pod that should have started or ended long ago; None for any other."""
+    metadata = pod.metadata
+    if metadata.deletion_timestamp is not None:
+        return "warn" if seconds_since(metadata.deletion_timestamp, now) >= _OVERDUE_SECONDS else None
+    if pod.status.phase != "Pending" or pod_summary(pod).status == "SchedulingGated":
+        return None
+    age = seconds_since(metadata.creation_timestamp, now)
+    if not pod.spec.node_name:
+        return "bad" if age >= _SCHEDULING_SECONDS else None
+    return "warn" if age >= _STARTING_SECONDS else None
 
 
 def on_lost_node(pod: Pod, facts: Facts) -> Iterator[Finding]:
@@ -55,15 +83,15 @@ def stuck_terminating(pod: Pod, facts: Facts) -> Iterator[Finding]:
     if metadata.deletion_timestamp is None:
         return
     # The timestamp is the time at which the grace period ends (k8s.io/apiserver, pkg/registry/rest/delete.go).
-    overdue = seconds_since(metadata.deletion_timestamp, facts.now)
-    if overdue < _OVERDUE_SECONDS:
+    late = seconds_since(metadata.deletion_timestamp, facts.now)
+    if late < _OVERDUE_SECONDS:
         yield Finding("ending", f"{metadata.name} is being deleted", "busy")
     elif metadata.finalizers:
         finalizers = join_names(metadata.finalizers)
-        text = f"{metadata.name} was deleted {duration(overdue)} ago, but {finalizers} must release it first"
+        text = f"{metadata.name} was deleted {duration(late)} ago, but {finalizers} must release it first"
         yield Finding("finalizer", text, "warn", remedies=())
     else:
-        text = f"{metadata.name} should have ended {duration(overdue)} ago, but its node has not confirmed it"
+        text = f"{metadata.name} should have ended {duration(late)} ago, but its node has not confirmed it"
         evidence = event_evidence(facts.event(metadata.uid, ("FailedKillPod", "Killing")), facts.cluster)
         yield Finding("ending", text, "warn", evidence, remedies=(_delete(pod, facts),), node=pod.spec.node_name)
 
@@ -125,6 +153,7 @@ POD_RULES: tuple[PodRule, ...] = (
     diagnose_containers,
     not_ready,
     starting,
+    older_than_configuration,
 )
 """From the cause to the symptom."""
 

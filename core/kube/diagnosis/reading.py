@@ -11,6 +11,7 @@ from typing import TypeVar
 from core.api.objects import ClusterRef, Target
 from core.kube.client import paths
 from core.kube.client.api import Cluster
+from core.kube.diagnosis.configuration import ConfigMaps, outdated_use, read_config_maps, uses_of
 from core.kube.diagnosis.facts import Facts
 from core.kube.diagnosis.objects import Claim, Node, Pod, StorageClass, Workload
 from core.kube.diagnosis.volumes import claims_of
@@ -36,6 +37,7 @@ class Reader:
         self.ref = ref
         self.now = now
         self.notes: list[str] = []
+        self._config_maps: ConfigMaps | None = None
 
     async def read(self, target: Target, row: type[T]) -> T:
         """The object itself.
@@ -77,7 +79,8 @@ class Reader:
     async def facts(self, pods: Iterable[Pod], *objects: Target, controller: Target | None = None) -> Facts:
         """The facts about a few pods and other objects; `controller` owns all of them, if it is known."""
         pod_list = list(pods)
-        unready = [pod for pod in pod_list if not pod_ready(pod)]
+        config_maps = await self.config_maps(pod_list)
+        unready = [pod for pod in pod_list if not pod_ready(pod) or outdated_use(pod, uses_of(pod), config_maps)]
         waiting = [pod for pod in pod_list if not pod.spec.node_name and pod.metadata.deletion_timestamp is None]
         claims, classes = await self._claims(waiting)
         targets = [*objects, *(self._target(pod) for pod in unready)]
@@ -95,7 +98,15 @@ class Reader:
             claims_by_name,
             classes,
             controllers,
+            config_maps,
         )
+
+    async def config_maps(self, pods: Sequence[Pod]) -> ConfigMaps:
+        """The ConfigMaps of the pods' namespace, if a pod reads one only as it starts."""
+        if self._config_maps is None and any(map(uses_of, pods)):
+            listing = partial(read_config_maps, self.cluster, pods[0].metadata.namespace)
+            self._config_maps = await self.attempt("the ConfigMaps", listing, None) or {}
+        return self._config_maps or {}
 
     async def events(self, targets: Sequence[Target]) -> dict[str, Sequence[EventRow]]:
         """The events about these objects by uid, newest first."""

@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from core.api.live.diagnosis import ActionLink, Finding
 from core.api.objects import Target
+from core.api.tables import Health
 from core.kube.client import paths
 from core.kube.diagnosis.facts import Facts, event_evidence
-from core.kube.diagnosis.objects import Pod
+from core.kube.diagnosis.objects import Pod, Port, Slice
 from core.kube.diagnosis.phrases import for_time, join_names
-from core.kube.rows import EndpointSliceRow, IngressRow, ServiceRow
+from core.kube.rows import EndpointSliceRow, IngressRow, ServicePort, ServiceRow
 from core.kube.tables.kinds import SERVICE
 
 SERVICE_NAME = "kubernetes.io/service-name"
@@ -34,15 +35,61 @@ def diagnose_service(target: Target, service: ServiceRow, pods: Sequence[Pod], f
         yield Finding("no-address", text, "warn", event_evidence(event, facts.cluster))
 
 
+def without_backend(target: Target, service: ServiceRow, backends: Sequence[object]) -> Iterator[Finding]:
+    """It has no ready endpoint, for whatever reason."""
+    spec = service.spec
+    if not backends and spec.type != "ExternalName":
+        reason = f"no ready pod has the labels {paths.selector(spec.selector)}"
+        reason = reason if spec.selector else "it has neither a selector nor an endpoint"
+        yield Finding(
+            "no-endpoints", f"{target.name} has no backend: {reason}", "bad", remedies=(ActionLink("edit", target),)
+        )
+
+
+def backends_by_service(slices: Iterable[Slice]) -> dict[tuple[str, str], list[str]]:
+    """The uids of the pods behind each Service with a ready endpoint, by namespace and name; "" for other endpoints."""
+    backends: dict[tuple[str, str], list[str]] = {}
+    for metadata, endpoint in ((each.metadata, endpoint) for each in slices for endpoint in each.endpoints or ()):
+        if endpoint.conditions.ready is not False:
+            service = metadata.namespace, metadata.labels.get(SERVICE_NAME, "")
+            backends.setdefault(service, []).append(endpoint.target_ref.uid)
+    return backends
+
+
+def ports_of(pods: Iterable[Pod]) -> tuple[Port, ...]:
+    """The ports that the containers and sidecars of these pods declare."""
+    containers = (container for pod in pods for container in (*pod.spec.containers, *pod.spec.init_containers))
+    return tuple(dict.fromkeys(port for container in containers for port in container.ports))
+
+
+def port_fault(port: ServicePort, declared: Sequence[Port]) -> Health | None:
+    """A name that no pod has leads nowhere. A number may work without being declared, so it is only a warning."""
+    if isinstance(port.target_port, str):
+        return None if any(each.name == port.target_port for each in declared) else "bad"
+    wanted = port.target_port or port.port, port.protocol
+    return "warn" if declared and wanted not in {(each.container_port, each.protocol) for each in declared} else None
+
+
 def lacks_port(target: Target, service: ServiceRow, pods: Sequence[Pod]) -> Iterator[Finding]:
-    """It targets a named port that its pods do not have."""
-    names = {port.name for pod in pods for container in pod.spec.containers for port in container.ports}
-    for port in service.spec.ports:
-        if pods and isinstance(port.target_port, str) and port.target_port not in names:
-            available = f" (they have {join_names(sorted(filter(None, names)))})" if any(names) else ""
+    """It targets a port that its pods do not have."""
+    declared, remedies = ports_of(pods), (ActionLink("edit", target),)
+    for port in (port for port in service.spec.ports if pods and port_fault(port, declared)):
+        if isinstance(port.target_port, str):
+            names = sorted({each.name for each in declared} - {""})
+            available = f" (they have {join_names(names)})" if names else ""
             missing = f"no port of its pods is called {port.target_port}{available}"
-            text = f"port {port.port} of {target.name} has no backend: {missing}"
-            yield Finding("no-port", text, "bad", remedies=(ActionLink("edit", target),))
+            yield Finding(
+                "no-port", f"port {port.port} of {target.name} has no backend: {missing}", "bad", remedies=remedies
+            )
+        else:
+            numbers = join_names([*dict.fromkeys(_number(each.container_port, each.protocol) for each in declared)])
+            wanted = _number(port.target_port or port.port, port.protocol)
+            text = f"port {port.port} of {target.name} leads to port {wanted}, but its pods declare only {numbers}"
+            yield Finding("undeclared-port", text, "warn", remedies=remedies)
+
+
+def _number(port: int, protocol: str) -> str:
+    return str(port) if protocol == "TCP" else f"{port}/{protocol}"
 
 
 def diagnose_ingress(

@@ -29,7 +29,14 @@ class DerivedListing(Listing):
         return [live for live in self._objects.values() if live.kind.resource == kind.resource]
 
     def _keep(self, source: RowSource, key: str, row: Any) -> None:
-        self._objects[key] = LiveRow(key, source.state.cluster, source.kind, row, origin=source.origin)
+        fault = previous.fault if (previous := self._objects.get(key)) else None
+        self._replace(LiveRow(key, source.state.cluster, source.kind, row, origin=source.origin, fault=fault))
+
+    def _kept(self, key: str) -> LiveRow | None:
+        return self._objects.get(key)
+
+    def _replace(self, live: LiveRow) -> None:
+        self._objects[live.key] = live
 
     def _remove(self, key: str) -> None:
         self._objects.pop(key, None)

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Sequence
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Mapping, Sequence
 from contextlib import aclosing, asynccontextmanager
 from dataclasses import dataclass, field, replace
 from typing import Any
 
 from core.api.objects import ClusterRef, Kind
-from core.api.tables import LiveRow, PathColumn, SourceState, TableChanged, TableQuery, TableShape
+from core.api.tables import Health, LiveRow, PathColumn, SourceState, TableChanged, TableQuery, TableShape
 from core.kube.authorization.namespace_scope import restricted_namespace
 from core.kube.client import paths
 from core.kube.client.api import Cluster
@@ -36,6 +36,9 @@ _RETRY_SECONDS = 5.0
 _KIND_SECONDS = 60.0
 """The pause until a cluster is asked again whether it serves a kind."""
 
+_INSPECTED = {"Pod": 1.0, "Service": 0.0, "Ingress": 0.0}
+"""The kinds with faults that their rows do not show, and the seconds that a new table is left in peace."""
+
 
 @dataclass(slots=True)
 class RowSource:
@@ -48,6 +51,7 @@ class RowSource:
     origin: str = ""
     keys: set[str] = field(default_factory=set)
     unseen: set[str] = field(default_factory=set)
+    listed: asyncio.Event = field(default_factory=asyncio.Event)
 
 
 class Listing:
@@ -106,6 +110,9 @@ class Listing:
     async def running(self) -> AsyncIterator[Listing]:
         """Keep the rows current inside the block."""
         tasks = [asyncio.create_task(self._feed(source)) for source in self._sources]
+        tasks += [
+            asyncio.create_task(self._inspect(source)) for source in self._sources if source.kind.built_in in _INSPECTED
+        ]
         try:
             yield self
         finally:
@@ -165,6 +172,30 @@ class Listing:
                     self._apply(source, delta)
                     if isinstance(delta, Lost) and await self._has_new_connection(source, cluster):
                         break
+
+    async def _inspect(self, source: RowSource) -> None:
+        await source.listed.wait()
+        await asyncio.sleep(_INSPECTED[source.kind.built_in])
+        from core.kube.listings.inspection import inspections
+
+        def rows() -> list[Any]:
+            return [live.row for key in source.keys if (live := self._kept(key))]
+
+        async for faults in inspections(source.kind, lambda: source.state, self._opened, rows):
+            self._show_faults(source, faults)
+
+    def _show_faults(self, source: RowSource, faults: Mapping[str, Health]) -> None:
+        for key in source.keys:
+            if (live := self._kept(key)) and live.fault != (fault := faults.get(live.row.metadata.uid)):
+                self._replace(replace(live, fault=fault))
+                self._changed.set()
+
+    def _kept(self, key: str) -> LiveRow | None:
+        """The row of a watched object."""
+        return self.rows.get(key)
+
+    def _replace(self, live: LiveRow) -> None:
+        self.rows[live.key] = self._pending[live.key] = live
 
     def _adopt_origin(self, source: RowSource, cluster: Cluster) -> None:
         """Start over if the context now points to another cluster; the previous one's rows were not deleted there."""
@@ -248,9 +279,8 @@ class Listing:
         """Show a new or changed object."""
         previous = self.rows.get(key)
         if previous is None or previous.row.metadata.resource_version != row.metadata.resource_version:
-            self.rows[key] = self._pending[key] = LiveRow(
-                key, source.state.cluster, source.kind, row, origin=source.origin
-            )
+            fault = previous.fault if previous else None
+            self._replace(LiveRow(key, source.state.cluster, source.kind, row, origin=source.origin, fault=fault))
 
     def _remove(self, key: str) -> None:
         """Remove an object that no longer exists."""
@@ -266,6 +296,7 @@ class Listing:
             self._reshape(source.form)
         source.state = SourceState(source.state.cluster, source.state.namespace, synced=True)
         self._sources_changed = True
+        source.listed.set()
 
     def _reshape(self, form: TableRows) -> None:
         """Show the columns of all clusters, which may serve different versions."""

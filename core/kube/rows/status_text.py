@@ -94,6 +94,14 @@ def pod_ready(pod: PodRow) -> bool:
     return pod.metadata.deletion_timestamp is None and is_true(pod.status.conditions, "Ready")
 
 
+def is_unschedulable(pod: PodRow) -> bool:
+    """Whether the scheduler has looked at a pod, and found no node for it."""
+    return not (pod.spec.node_name or pod.metadata.deletion_timestamp) and any(
+        condition.type == "PodScheduled" and condition.status == "False" and condition.reason != "SchedulingGated"
+        for condition in pod.status.conditions
+    )
+
+
 def pod_finished(pod: PodRow) -> bool:
     """Whether all containers of a pod have ended permanently."""
     return pod.status.phase in _FINISHED

@@ -47,7 +47,8 @@ def _typed(
     reserved: Callable[[LiveRow, Resource, Bound], float] | None = None,
 ) -> TypedKind:
     def healthy(live: LiveRow) -> Health:
-        return health(live.row)
+        own = health(live.row)
+        return live.fault if live.fault and own in ("good", "busy") else own
 
     return TypedKind(kind, row, TableShape(kind, columns, healthy, reserved))
 

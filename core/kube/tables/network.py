@@ -15,7 +15,7 @@ _SHOWN = 3
 
 
 def service_health(row: ServiceRow) -> Health:
-    """A load balancer without an address is still in progress; the row has no information about endpoints."""
+    """A load balancer without an address is still in progress; a listing's inspection looks at the endpoints."""
     return "busy" if row.spec.type == "LoadBalancer" and not _addresses(row.status) else "good"
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from core.api.tables import Column, Health, LiveRow
 from core.kube.rows import PodRow
-from core.kube.rows.status_text import pod_summary, restarts_text
+from core.kube.rows.status_text import is_unschedulable, pod_summary, restarts_text
 from core.kube.tables.columns import AGE, LABELS, NAME, NAMESPACE, joined, ratio, text
 
 _TRANSITIONAL = frozenset({"Pending", "ContainerCreating", "PodInitializing", "Terminating", "SchedulingGated"})
@@ -15,13 +15,20 @@ def health(pod: PodRow) -> Health:
     """The health according to the status in kubectl; a running pod needs all containers ready to be healthy."""
     summary = pod_summary(pod)
     if summary.status == "Running":
-        return "good" if summary.ready == summary.total else "warn"
+        return "good" if summary.ready == summary.total and not _is_held_back(pod) else "warn"
+    if is_unschedulable(pod):
+        return "bad"
     if summary.status in _FINISHED:
         # A container that ends without an error is also "Completed" until it is restarted.
         return "warn" if pod.status.phase == "Running" else "done"
     if summary.status == "Unknown":
         return "unknown"
     return "busy" if summary.status in _TRANSITIONAL or _is_initialising(summary.status) else "bad"
+
+
+def _is_held_back(pod: PodRow) -> bool:
+    """Whether it gets no traffic. On a lost node, or behind a readiness gate, its containers still say "ready"."""
+    return any(condition.type == "Ready" and condition.status != "True" for condition in pod.status.conditions)
 
 
 def _is_initialising(status: str) -> bool:

@@ -37,6 +37,9 @@ class Index:
         for handle in _index_keys(entry):
             self._by_key.setdefault(handle, {})[entry.live.key] = entry
 
+    def get(self, key: str) -> IndexedObject | None:
+        return self._objects.get(key)
+
     def remove(self, key: str) -> None:
         """Remove an object, if it is there."""
         entry = self._objects.pop(key, None)

@@ -36,7 +36,7 @@ def line_status(live: LiveRow, shape: TableShape) -> LineStatus:
     terminating = metadata.deletion_timestamp is not None
     return LineStatus(
         "Terminating" if terminating else status_text,
-        "busy" if terminating else shape.health(live),
+        (live.fault or "busy") if terminating else shape.health(live),
         note,
         _seconds(metadata.creation_timestamp),
     )

@@ -117,7 +117,15 @@ class TreeListing(Listing):
     def _keep(self, source: RowSource, key: str, row: Any) -> None:
         linked = row if isinstance(row, Linked) else None
         live = LiveRow(key, source.state.cluster, source.kind, linked.row if linked else row, origin=source.origin)
+        live = replace(live, fault=previous.fault) if (previous := self._kept(key)) else live
         self._index.put(IndexedObject(live, linked.references, linked.labels) if linked else IndexedObject(live))
+
+    def _kept(self, key: str) -> LiveRow | None:
+        return entry.live if (entry := self._index.get(key)) else None
+
+    def _replace(self, live: LiveRow) -> None:
+        if entry := self._index.get(live.key):
+            self._index.put(replace(entry, live=live))
 
     def _remove(self, key: str) -> None:
         self._index.remove(key)

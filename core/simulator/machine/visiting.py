@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import re
+import time
 
 from core.simulator.machine.machine import Machine
 from core.support.visitor import REFUSED, SILENT, Answer, Request, concrete_name
@@ -23,6 +24,11 @@ class _Page(bytearray):
 
 
 async def answer_of(machine: Machine, request: Request) -> Answer:
+    started = time.monotonic()
+    return (await _answer(machine, request))._replace(seconds=time.monotonic() - started)
+
+
+async def _answer(machine: Machine, request: Request) -> Answer:
     handler = machine.world.route(machine, request.address, request.port)
     if handler is None or request.path is None:
         return Answer("" if handler else REFUSED)

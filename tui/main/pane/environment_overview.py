@@ -10,6 +10,7 @@ from core.api.home.versions import KnownVersions
 from core.api.status import EndpointStatus
 from tui.main.pane.facts import detail_rows, machines_of, member_rows, parts_of
 from tui.main.pane.hints import Hints
+from tui.main.pane.other_workloads import fault_rows, others_overview
 from tui.main.pane.readings import Readings
 from tui.main.pane.sheet import ADDRESSES, Row, Sheet
 from tui.main.pane.usage_rows import container_rows, usage_rows
@@ -27,12 +28,15 @@ _MOST_ADDRESSES = _MOST_DATA = 8
 def environment_overview(line: TreeLine, readings: Readings, shared: SharedState) -> Sheet:
     """The overview of a tree item. Unless the item is healthy, its conditions come before usage and upkeep."""
     hints, now = Hints(line, shared), shared.clock()
+    if line.kind in ("undeclared", "fault"):
+        return others_overview(line, readings.diagnosis.value or "", hints)
     own = line.component if line.is_component else None
     routine = {
         "Usage": [*usage_rows(line, shared), *container_rows(line, readings.containers, shared.glyphs)],
         "Upkeep": list(_upkeep_rows(line, readings, hints, now)),
     }
     health = {
+        "Faults": list(fault_rows(line, own.faults)) if own else [],
         "Conditions": list(condition_rows(line, own, hints)) if own else [],
         "Components": list(component_rows(line)),
     }

@@ -78,6 +78,8 @@ def title_of(line: TreeLine) -> str:
         return "Context" if line.kind == "context" else f"{line.name}   {line.kind}"
     if line.component is None:
         return f"{line.title}   environment"
+    if line.fault is not None:
+        return f"{line.name}   {line.noun}"
     if line.is_component:
         return f"{line.title}   {line.noun}"
     if line.instance:

@@ -14,8 +14,8 @@ from tui.state.inferences import component_label
 from tui.state.live_targets import unhealthy_target
 from tui.state.tree import TreeLine
 from tui.widgets.glyphs import FAULTS
-from tui.widgets.health import component_state, condition_state, environment_label
-from tui.widgets.text import EMPTY, Line
+from tui.widgets.health import component_state, condition_state, environment_label, others_state
+from tui.widgets.text import EMPTY, Line, format_count
 
 _RUN_FAILURES = {"deploy failure": "the last deployment failed", "delete failure": "destroying it failed"}
 _OF_APPLICATIONS = ("ReplicasNotReady", "ObjectsNotReady")
@@ -43,6 +43,8 @@ def verdict(line: TreeLine, diagnosis: str, hints: Hints, now: float) -> Sheet:
 def _failing_applications(line: TreeLine) -> list[str]:
     """A remark that names the applications with a fault, which a healthy cluster would otherwise hide."""
     names = [part.name for part in parts_of(line) if component_state(line.environment, part) in FAULTS]
+    if line.component is not None and others_state(line.environment, line.component) in FAULTS:
+        names.append("other workloads")
     return [f"applications with a fault: {', '.join(names)}"] if names else []
 
 
@@ -67,6 +69,9 @@ def _causes(line: TreeLine) -> Iterator[str]:
                 name + (condition.message or condition.reason).removeprefix(name)
                 for condition in unmet_conditions(part)
             )
+        yield from (
+            fault.cause for part in parts_of(line) for fault in (part.others.faults if part.others else part.faults)
+        )
         return
     yield from (f"{node.name}: {node.note}" for node in machines_of(line) if node.note)
     yield from (f"{instance.name}: {instance.status}" for instance in instances_of(line) if not instance.ready)
@@ -128,6 +133,10 @@ def component_rows(line: TreeLine) -> Iterator[Row]:
         yield Row(part.name, count or label, state)
         for condition in (*unmet, *(condition for condition in part.conditions if condition.type in NOTICES)):
             yield Row(f"  {condition.type}", condition.message or condition.reason)
+    for cluster in (part for part in parts_of(line) if part.others and part.others.broken):
+        broken = format_count(cluster.others.broken if cluster.others else 0, "fault")
+        state = others_state(environment, cluster) if line.branch.stale_since is None else "stale"
+        yield Row("other workloads", f"{broken} in {cluster.name}", state)
 
 
 def _statements(message: str) -> list[str]:

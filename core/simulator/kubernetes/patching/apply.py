@@ -1,6 +1,6 @@
 """Server-side apply: sets a manager's fields, removes those it no longer sets, and reports conflicts with others.
 
-Only managers that use apply own fields; fields written otherwise have no owner.
+Only managers that use apply own fields; fields written otherwise have no owner, except the keys of ConfigMaps.
 Source: kubernetes.io, "Server-Side Apply".
 """
 
@@ -35,7 +35,8 @@ def apply_manifest(live: Object | None, manifest: Object, *, manager: str, force
     """
     entries: list[Object] = list((live or {}).get("metadata", {}).get("managedFields") or ())
     applied_fields = fields_of(manifest)
-    others = [managed for managed in entries if managed["manager"] != manager]
+    others = [managed for managed in entries if (managed["manager"], managed["operation"]) != (manager, "Apply")]
+    entries = [managed for managed in entries if managed not in others]
     if live is not None:
         others = _resolve_conflicts(live, manifest, applied_fields, others, force)
     merged = _merge(live or {}, manifest, "")
@@ -44,12 +45,16 @@ def apply_manifest(live: Object | None, manifest: Object, *, manager: str, force
         _remove(merged, path)
     entry = {"manager": manager, "operation": "Apply", "apiVersion": manifest.get("apiVersion", ""), "time": at}
     new_entry = entry | {"fieldsType": "FieldsV1", "fieldsV1": applied_fields}
-    recorded = next(
-        (managed for managed in entries if managed["manager"] == manager and managed["fieldsV1"] == applied_fields),
-        new_entry,
-    )
+    is_same = live is not None and all(_at(live, path) == _at(manifest, path) for path in _data_paths(applied_fields))
+    same = (managed for managed in entries if managed["manager"] == manager and managed["fieldsV1"] == applied_fields)
+    recorded = next(same, new_entry) if is_same else new_entry
     merged["metadata"] = merged.get("metadata", {}) | {"managedFields": [*others, recorded]}
     return merged
+
+
+def _data_paths(fields: Fields) -> list[Path]:
+    """The keys of a ConfigMap or Secret; a new value of any other field does not renew its manager's time here."""
+    return [path for path in leaves(fields) if path[0] in ("f:data", "f:binaryData")]
 
 
 def _resolve_conflicts(

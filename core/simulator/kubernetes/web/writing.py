@@ -10,6 +10,7 @@ from core.simulator.kubernetes.kinds import Kind
 from core.simulator.kubernetes.objects import now
 from core.simulator.kubernetes.patching.apply import apply_manifest
 from core.simulator.kubernetes.patching.patch import APPLY_PATCH, apply_patch
+from core.simulator.kubernetes.patching.updates import with_update
 from core.simulator.kubernetes.unstructured import Object
 from core.simulator.kubernetes.validation.rules import validate, validate_status
 from core.simulator.kubernetes.validation.schemas import check_schema, without_nulls
@@ -64,7 +65,7 @@ async def replace(backend: Backend, request: web.Request, kind: Kind, target: Ta
     check_identity(kind, target, obj)
     _check_name(target, obj)
     live = _live(backend, target)
-    saved = _save(backend, kind, target, obj, live, dry_run=is_dry_run(request))
+    saved = _save(backend, kind, target, _noted(request, kind, live, obj), live, dry_run=is_dry_run(request))
     return object_response(request, kind, saved)
 
 
@@ -76,7 +77,16 @@ async def patch(backend: Backend, request: web.Request, kind: Kind, target: Targ
     live = _live(backend, target)
     patched = apply_patch(kind, live, request.content_type, sent)
     check_identity(kind, target, patched)
+    patched = _noted(request, kind, live, patched)
     return object_response(request, kind, _save(backend, kind, target, patched, live, dry_run=dry_run))
+
+
+def _noted(request: web.Request, kind: Kind, live: Object, written: Object) -> Object:
+    """Without a `fieldManager`, the manager is the beginning of the user agent."""
+    if kind.resource != "configmaps":
+        return written
+    manager = request.query.get("fieldManager") or request.headers.get("User-Agent", "").partition("/")[0]
+    return with_update(live, check_schema(kind, written), manager, now())
 
 
 def _apply(backend: Backend, request: web.Request, kind: Kind, target: Target, manifest: Object) -> web.StreamResponse:
