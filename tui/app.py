@@ -59,6 +59,7 @@ class GondolierApp(CopyingApp, inherit_bindings=False):
         Binding("ctrl+p", "command_palette", "Palette", id="app.palette", priority=True),
         Binding("colon", "command", "Command", id="app.command", priority=True),
         Binding("question_mark", "help", "Help", id="app.help"),
+        Binding("ctrl+u", "undo", "Undo the last change of an object", id="app.undo"),
         Binding("ctrl+q", "leave", "Quit", id="app.quit", priority=True, show=False),
         Binding("ctrl+z", "suspend_process", "Suspend the console", id="app.suspend", priority=True),
     ]
@@ -251,6 +252,9 @@ class GondolierApp(CopyingApp, inherit_bindings=False):
 
     async def action_command(self) -> None:
         await self.main.prompt.ask()
+
+    def action_undo(self) -> None:
+        self.main.prompt.run("undo")
 
     def action_help(self) -> None:
         """Show the keys of the focused widget and, on the main screen, the actions for the selection."""

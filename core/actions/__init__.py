@@ -9,6 +9,7 @@ from core.actions.declared import DECLARED, INTERACTIVE
 from core.actions.live import LIVE, subjects_of
 from core.actions.registry import Action, Danger, Guard, Parameter, RequiredRight, Subject, always
 from core.actions.selection import Selection
+from core.actions.writing import LABEL, UNSELECTED
 
 __all__ = [
     "ACTIONS",
@@ -30,7 +31,7 @@ __all__ = [
 ACTIONS: tuple[Action, ...] = DECLARED
 """The actions on environments and their components."""
 
-LIVE_ACTIONS: tuple[Action, ...] = LIVE
+LIVE_ACTIONS: tuple[Action, ...] = (*LIVE, LABEL)
 """The actions on live objects."""
 
 COMPONENT_ACTIONS: tuple[str, ...] = tuple(action.id for action in ACTIONS if action.kinds)
@@ -42,7 +43,7 @@ def action(name: str) -> Action:
     Raises:
         KeyError: no action has this id.
     """
-    for candidate in (*ACTIONS, *INTERACTIVE, *LIVE_ACTIONS):
+    for candidate in (*ACTIONS, *INTERACTIVE, *LIVE_ACTIONS, *UNSELECTED):
         if candidate.id == name:
             return candidate
     raise KeyError(name)

@@ -23,6 +23,9 @@ _SAME_AS = {"container-shell": "shell", "run": "shell", "passwords": "reveal"}
 _DELETING = frozenset({"recreate", "recreate-pod", "uninstall", "command"})
 """Actions that delete their own target, so that a rule about `delete` applies to them."""
 
+_COVERED_BY = {"label": "edit", "apply": "edit", "create": "apply"}
+"""Actions that would be a way around a rule about another one."""
+
 _NOT_PRODUCTION = re.compile(r"(?<![a-z])non[-_.]?prod", re.IGNORECASE)
 """The word that the pattern for production does not find in a name."""
 
@@ -142,6 +145,7 @@ def _applies_to(rule: Guardrail, action: GuardedAction) -> bool:
     """A rule without action names applies only to changes, so that it does not block a port-forward."""
     changes = action.danger != "none"
     names = [action.id, "delete"] if changes and action.id in _DELETING else [_SAME_AS.get(action.id, action.id)]
+    names += [_COVERED_BY[action.id]] if action.id in _COVERED_BY else []
     return matches(rule.actions, names) if rule.actions else changes
 
 

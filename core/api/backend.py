@@ -46,6 +46,7 @@ if TYPE_CHECKING:
     from core.api.live.incidents import IncidentsApi
     from core.api.live.releases import ReleasesApi
     from core.api.live.search import SearchApi
+    from core.api.live.writing import ApplyApi, UndoApi
     from core.api.team.interface import ConsoleTeamApi, TeamApi
 
 
@@ -83,6 +84,12 @@ class ConsoleApi(Protocol):
 
     @property
     def diagnosis(self) -> DiagnosisApi: ...
+
+    @property
+    def apply(self) -> ApplyApi: ...
+
+    @property
+    def undo(self) -> UndoApi: ...
 
     # These need the home: its database, its keys, or SSH.
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import field
 from typing import Literal
 
 from core.api.objects import ClusterRef, Target
@@ -34,18 +35,23 @@ class Progress:
 
 @dataclass(frozen=True, slots=True)
 class Finished:
-    """The result of an operation: `done` and `failed` count its targets, `text` is a summary."""
+    """The result of an operation: `done` and `failed` count its targets, `text` is a summary.
+
+    `undo` is the id under which it can be undone, "" if it cannot.
+    """
 
     text: str
     done: int
     failed: int
+    undo: str = field(default="", compare=False)
 
 
 @dataclass(frozen=True, slots=True)
 class Replaced:
-    """The server accepted an edited object; `text` is its new state as YAML."""
+    """The server accepted an edited object; `text` is its new state as YAML, `undo` as in `Finished`."""
 
     text: str
+    undo: str = field(default="", compare=False)
 
 
 @dataclass(frozen=True, slots=True)

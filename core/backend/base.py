@@ -27,15 +27,17 @@ if TYPE_CHECKING:
     from core.api.home.prompts import Prompts
     from core.backend.access.environment_access import EnvironmentAccess
     from core.backend.proposals.service import Proposals
+    from core.operations.applying import Apply
     from core.operations.changes.timeline import Changes
     from core.operations.comparison import Comparison
     from core.operations.debugging.containers import Debugging
     from core.operations.diagnosis.explaining import Diagnoses
     from core.operations.diagnosis.incidents import Incidents
-    from core.operations.home import GuardState, JournalWriter, MachinesPart
+    from core.operations.home import GuardState, JournalWriter, MachinesPart, UndoStore
     from core.operations.releases.revisions import Releases
     from core.operations.search import Search
     from core.operations.service import Live
+    from core.operations.undo.undoing import Undo
 
 Part = TypeVar("Part")
 
@@ -107,7 +109,24 @@ class BaseBackend(ABC):
     def live(self) -> Live:
         from core.operations.service import Live
 
-        return Live(self.connections, self.journal, self.guards, self.machines)
+        return Live(self.connections, self.journal, self.guards, self.machines, self._undo_files)
+
+    @cached_property
+    def apply(self) -> Apply:
+        from core.operations.applying import Apply
+
+        return Apply(self.connections, self.journal, self.live.action_check, self.live.keeper)
+
+    @cached_property
+    def undo(self) -> Undo:
+        from core.operations.undo.undoing import Undo
+
+        return Undo(self.connections, self.journal, self.live.action_check, self.live.keeper)
+
+    def _undo_files(self) -> UndoStore:
+        from core.backend.undo_files import UndoFiles
+
+        return self._hosted(UndoFiles(self.store.home))
 
     @cached_property
     def search(self) -> Search:

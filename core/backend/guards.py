@@ -11,6 +11,7 @@ from dataclasses import replace
 from core.actions import ACTIONS, LIVE_ACTIONS
 from core.actions.guardrails import check_names, is_read_only
 from core.actions.live import user_command
+from core.actions.writing import UNSELECTED
 from core.api.objects import CONTEXT, ClusterRef
 from core.api.status import ComponentStatus, EnvironmentStatus, NodeStatus
 from core.backend.own_contexts import own_clusters
@@ -30,7 +31,7 @@ def read_guardrails() -> Guardrails:
     """The guardrails of the settings file; an invalid file blocks every change, because one could be missing."""
     try:
         rules = read_settings().guardrails
-        check_names(rules, (*ACTIONS, *LIVE_ACTIONS, user_command()))
+        check_names(rules, (*ACTIONS, *LIVE_ACTIONS, *UNSELECTED, user_command()))
     except Trouble as trouble:
         return Guardrails(problem=str(trouble))
     except ValueError as error:

@@ -4,9 +4,13 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Callable, Mapping, Sequence
+from typing import TYPE_CHECKING
 
 from core.api.live.clusters import Arguments
 from core.api.objects import Target
+
+if TYPE_CHECKING:
+    from core.api.live.writing import Manifests
 
 CommandBuilder = Callable[[Target, Arguments], Sequence[str]]
 
@@ -18,6 +22,12 @@ def command_line(action: str, targets: Sequence[Target], arguments: Arguments | 
         return ""
     lines = [_kubectl(target, build(target, arguments or {})) for target in targets]
     return " && ".join(dict.fromkeys(lines))
+
+
+def apply_line(manifests: Manifests) -> str:
+    """The command line that applies the same files; for what was written in the editor, from its input."""
+    ref, words = manifests.cluster, ["apply", "--server-side", "--force-conflicts", "-R", "-f", manifests.path or "-"]
+    return shlex.join(["kubectl", f"--context={ref.context or ref.cluster}", "-n", manifests.namespace, *words])
 
 
 def _kubectl(target: Target, words: Sequence[str]) -> str:
@@ -91,6 +101,11 @@ def _image(target: Target, arguments: Arguments) -> list[str]:
         _resource_name(target),
         f"{_value_or(arguments, 'container', 'CONTAINER')}={_value_or(arguments, 'image', 'IMAGE')}",
     ]
+
+
+def _label(target: Target, arguments: Arguments) -> list[str]:
+    labels = _value_or(arguments, "labels", "NAME=VALUE").replace(",", " ").split()
+    return ["label", "--overwrite", _resource_name(target), *labels]
 
 
 def _remote_path(target: Target, arguments: Arguments) -> str:
@@ -224,6 +239,7 @@ COMMANDS: Mapping[str, CommandBuilder] = {
     ],
     "trigger": lambda target, _: ["create", "job", f"{target.name}-manual", f"--from=cronjob/{target.name}"],
     "set-image": _image,
+    "label": _label,
     "recreate": lambda target, _: ["delete", _resource_name(target)],
     "restart-instance": _stop,
     "cordon": lambda target, _: ["cordon", target.name],

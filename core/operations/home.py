@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Protocol
 
@@ -39,6 +39,22 @@ class JournalWriter(JournalApi, Protocol):
 
     async def version(self) -> object:
         """A value that is different whenever the entries may have changed."""
+        ...
+
+
+class UndoStore(Protocol):
+    """Keeps the records of undo for a limited time; only their summaries are stored in clear text."""
+
+    async def add(self, summary: bytes, changes: bytes) -> str:
+        """Store a record whose summary is one line; returns its id."""
+        ...
+
+    async def summaries(self) -> Mapping[str, bytes]:
+        """The summaries by id, newest first."""
+        ...
+
+    async def read(self, id: str) -> bytes:
+        """The changes of a record. Raises `NotFound` if it is not kept."""
         ...
 
 

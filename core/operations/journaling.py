@@ -16,6 +16,7 @@ class OpenEntry:
     """The entry of an operation that is still running; `text` is its result, `errors` are the errors so far."""
 
     def __init__(self) -> None:
+        self.id = 0
         self.text = ""
         self.errors: list[str] = []
         self.cancelled = False
@@ -52,7 +53,7 @@ async def recording(journal: JournalWriter, new: NewEntry) -> AsyncIterator[Open
     beginning, entry = asyncio.ensure_future(journal.begin(new)), OpenEntry()
     try:
         with entry.tracking_errors():
-            await asyncio.shield(beginning)
+            entry.id = await asyncio.shield(beginning)
             yield entry
     finally:
         await asyncio.shield(_end(journal, beginning, entry))

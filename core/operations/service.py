@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import AsyncGenerator, AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncGenerator, AsyncIterator, Callable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, aclosing, asynccontextmanager
 from dataclasses import replace
+from functools import cached_property, partial
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from core.actions import action
 from core.actions.live import user_command
@@ -24,7 +26,14 @@ from core.kube.client.api import Cluster
 from core.kube.describe.describing import describe
 from core.kube.logs.merging import LogOptions, follow_groups, read_groups
 from core.kube.logs.merging import container_names as container_names_of
-from core.kube.objects.editing import declared_replicas, read_object, read_yaml, replace_yaml, secret_values
+from core.kube.objects.editing import (
+    declared_replicas,
+    read_object,
+    read_secret_text,
+    read_yaml,
+    replace_yaml,
+    secret_values,
+)
 from core.kube.objects.relations import owners, used_by
 from core.kube.operations import rollout
 from core.kube.streams.containers import container_names, read_pod, running_debug_containers
@@ -36,13 +45,16 @@ from core.operations.connections import ClusterConnections, client_of
 from core.operations.endpoints import reachability
 from core.operations.guards.binding import bound_cluster
 from core.operations.guards.checking import ActionCheck
-from core.operations.home import GuardState, JournalWriter, NodeAccess
+from core.operations.home import GuardState, JournalWriter, NodeAccess, UndoStore
 from core.operations.journaling import OpenEntry, entry_for, recording
 from core.operations.log_groups import log_groups
 from core.operations.performing.runner import OperationRunner
 from core.operations.releases.managers import managing_objects
 from core.operations.tables import LiveTables
 from core.support.errors import Refusal
+
+if TYPE_CHECKING:
+    from core.operations.undo.keeping import Keeper
 
 _NANO = 10**9
 
@@ -51,13 +63,26 @@ class Live(LiveTables):
     """Implements `LiveApi`; connects on first use."""
 
     def __init__(
-        self, connections: ClusterConnections, journal: JournalWriter, guards: GuardState, nodes: NodeAccess
+        self,
+        connections: ClusterConnections,
+        journal: JournalWriter,
+        guards: GuardState,
+        nodes: NodeAccess,
+        open_undo: Callable[[], UndoStore],
     ) -> None:
         super().__init__(connections)
         self._journal = journal
-        self._check = ActionCheck(connections, guards)
-        self._runner = OperationRunner(connections, journal, self._check, nodes)
+        self._open_undo = open_undo
+        self.action_check = ActionCheck(connections, guards)
+        self._runner = OperationRunner(connections, journal, self.action_check, nodes, lambda: self.keeper)
         self._forwards = Forwards(self._cluster)
+
+    @cached_property
+    def keeper(self) -> Keeper:
+        """Keeps objects for undo; a console that only looks does not import it."""
+        from core.operations.undo.keeping import Keeper
+
+        return Keeper(self._open_undo())
 
     async def close(self) -> None:
         """End the port-forwards and close every connection."""
@@ -75,16 +100,31 @@ class Live(LiveTables):
     async def yaml(self, target: Target, *, managed_fields: bool = False, reveal: bool = False) -> str:
         return await read_yaml(await self._cluster(target), target, managed_fields=managed_fields, reveal=reveal)
 
+    async def editable(self, target: Target) -> str:
+        if target.kind.built_in != "Secret":
+            return await self.yaml(target)
+        try:
+            await self.check_allowed("reveal", [target])
+        except Refusal:
+            return await read_secret_text(await self._cluster(target), target, reveal=False)
+        async with self._entry("reveal", target) as entry:
+            text = await read_secret_text(await self._cluster(target), target, reveal=True)
+            entry.text = f"the values of {target} were opened in the editor"
+        return text
+
     async def replace(self, target: Target, base: str, edited: str) -> Replaced | EditConflict:
         await self.check_allowed("edit", [target], _scaling(base, edited))
-        async with self._entry("edit", target) as entry:
-            answer = await replace_yaml(await self._bound(target), target, base, edited)
+        new = entry_for("edit", target, command_line("edit", [target]))
+        async with recording(self._journal, new) as entry:
+            async with self.keeper.keeping(new, entry) as kept:
+                cluster = await self._bound(target)
+                answer = await replace_yaml(cluster, target, base, edited, partial(kept.add_edit, cluster, target))
             if isinstance(answer, EditConflict):
                 entry.errors.append(answer.message)
                 entry.text = f"{target} was changed by someone else in the meantime"
-            else:
-                entry.text = f"{target} changed"
-        return answer
+                return answer
+            entry.text = kept.described(f"{target} changed")
+        return Replaced(answer.text, kept.id)
 
     async def secret(self, target: Target) -> Mapping[str, bytes]:
         if target.kind != SECRET:
@@ -116,7 +156,7 @@ class Live(LiveTables):
                 yield update
 
     async def check_allowed(self, name: str, targets: Sequence[Target], arguments: Arguments | None = None) -> None:
-        await self._check.check(action(name), targets, arguments or {})
+        await self.action_check.check(action(name), targets, arguments or {})
 
     def command(self, action: str, targets: Sequence[Target], arguments: Arguments | None = None) -> str:
         return command_line(action, targets, arguments)
@@ -185,7 +225,7 @@ class Live(LiveTables):
     async def program(
         self, target: Target, command: str, *, dangerous: bool = False
     ) -> AsyncIterator[Mapping[str, str]]:
-        await self._check.check(user_command(dangerous=dangerous), [target], {})
+        await self.action_check.check(user_command(dangerous=dangerous), [target], {})
         cluster, ref = await self._bound(target), target.cluster
         async with (
             recording(self._journal, entry_for("program", target, command)),

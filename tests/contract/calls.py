@@ -25,6 +25,7 @@ from core.api.live.comparison import NamespaceRef
 from core.api.live.debugging import DebugSession
 from core.api.live.releases import RELEASE
 from core.api.live.search import SearchQuery
+from core.api.live.writing import Manifests
 from core.api.logs import LogQuery
 from core.api.objects import ClusterRef, Right, Target
 from core.api.operations import JournalQuery
@@ -44,6 +45,7 @@ NO_POD = Target(ALPHA, POD, "absent", "default")
 NO_RELEASE = Target(ALPHA, RELEASE, "absent", "default")
 PODS = TableQuery((ALPHA,), "pods")
 DEFAULT = NamespaceRef(ALPHA, "default")
+SETTINGS = Manifests(ALPHA, "default", ({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "new"}},))
 NO_FILE = Path("/nonexistent/file")
 REDIS = AdditionRequest(next(entry for entry in entries() if entry.id == "redis"), "cache")
 
@@ -94,7 +96,7 @@ CALLS: Mapping[str, Mapping[str, Call]] = {
     "live": {
         **_TABLES,
         **dict.fromkeys(("close", "forwards"), succeeds()),
-        **dict.fromkeys(("describe", "yaml", "owners", "used_by", "rollout", "ports"), succeeds(WEB)),
+        **dict.fromkeys(("describe", "yaml", "editable", "owners", "used_by", "rollout", "ports"), succeeds(WEB)),
         **dict.fromkeys(("containers", "shell", "attach"), really_raises(Trouble, NO_POD)),
         **dict.fromkeys(("logs", "log_containers"), succeeds(LogQuery((WEB,), follow=False))),
         **dict.fromkeys(("check_allowed", "command"), succeeds("restart", [WEB])),
@@ -125,6 +127,8 @@ CALLS: Mapping[str, Mapping[str, Call]] = {
         "start": really_raises(Trouble, NO_POD),
         "end": succeeds(DebugSession(NO_POD)),
     },
+    "undo": {"find": succeeds(), **dict.fromkeys(("preview", "perform"), raises(NotFound, "nope"))},
+    "apply": {"preview": succeeds(SETTINGS), "perform": really_raises(Refusal, SETTINGS, "another state")},
     "incidents": {"report": succeeds(WEB)},
     "releases": {
         "history": really_raises(Trouble, NO_RELEASE),

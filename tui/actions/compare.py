@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from core.api.live.comparison import NamespaceRef, ObjectComparison
@@ -11,6 +12,7 @@ from tui.compare.difference_screen import DifferenceScreen, Read
 from tui.compare.namespaces_screen import NamespacesScreen
 from tui.dialogs.choose import Choice, ChooseScreen
 from tui.objects.object_view import ObjectView
+from tui.state.command_parser import Command, CommandError
 from tui.state.console_actions import Offer
 from tui.state.saved_lines import SavedLines
 from tui.widgets.messages import Notice
@@ -88,3 +90,14 @@ async def _choose(screen: MainView, target: Target, clusters: list[str]) -> str:
         return ""
     recent.add(chosen[0])
     return chosen[0]
+
+
+def named_namespaces(command: Command, shown: Sequence[ClusterRef]) -> tuple[NamespaceRef, NamespaceRef]:
+    """The two namespaces that `:compare` names: one in two clusters, or two in one."""
+    names, clusters = command.namespaces or (), command.clusters or ()
+    if len(clusters) < 2 and len(names) < 2:
+        clusters = (*shown[:1], *clusters)
+    clusters = clusters or tuple(shown[:1])
+    if not names or not clusters or len(names) + len(clusters) < 3 or max(len(names), len(clusters)) > 2:
+        raise CommandError("name a namespace and two clusters, for example `:compare shop @lab/alpha @prod`")
+    return NamespaceRef(clusters[0], names[0]), NamespaceRef(clusters[-1], names[-1])

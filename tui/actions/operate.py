@@ -15,6 +15,7 @@ from tui.dialogs.confirm import ConfirmScreen
 from tui.dialogs.form import Value
 from tui.dialogs.questions import live_fields, live_question, needs_no_question
 from tui.state.console_actions import Offer
+from tui.state.operations import with_undo_key
 from tui.widgets.background_work import show_wait
 from tui.widgets.messages import Notice
 
@@ -37,7 +38,8 @@ async def operate(screen: MainView, offer: Offer, presets: Mapping[str, str] | N
     operation = await screen.operations.perform(live, title, offer.action.id, objects, arguments)
     if needs_no_question(offer) and (caution := await caution_text(screen, offer)):
         # There was no question with this warning.
-        screen.show_notice(Notice(". ".join([operation.notice, *caution]), "degraded"))
+        text = with_undo_key(operation.notice, operation.undo, screen.shared.keys)
+        screen.show_notice(Notice(". ".join([text, *caution]), "degraded"))
 
 
 async def _arguments(

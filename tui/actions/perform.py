@@ -27,11 +27,14 @@ from tui.dialogs.form import Field
 from tui.dialogs.questions import guardrail_field, live_fields, live_question, port_field, question
 from tui.documents.conflict_screen import Conflict, ConflictScreen, Resolution
 from tui.state.console_actions import Offer
+from tui.state.operations import with_undo_key
 from tui.state.shared import describe_error
 from tui.widgets.messages import Notice
 
 if TYPE_CHECKING:
     from tui.actions.main_view import MainView
+
+_SECRET_NOTE = "stringData is plain text; data, for binary values, is base64; what you leave hidden stays as it is"
 
 
 async def perform(screen: MainView, chosen: Offer, presets: Mapping[str, str] | None = None) -> None:
@@ -140,10 +143,11 @@ async def _edit(screen: MainView, offer: Offer) -> None:
     from tui.terminal.editor import edit_text
 
     live, target = screen.shared.backend().live, offer.selection.objects[0]
-    base, caution = await asyncio.gather(live.yaml(target), caution_text(screen, offer))
+    base, caution = await asyncio.gather(live.editable(target), caution_text(screen, offer))
     unchanged, notes = base, [f"{target} of {target.cluster}: close the file unchanged to cancel", *caution]
-    text = base
-    edit = partial(edit_text, screen.app, variable="KUBE_EDITOR")
+    text, is_secret = base, target.kind.built_in == "Secret"
+    notes += [_SECRET_NOTE] if is_secret else []
+    edit = partial(edit_text, screen.app, variable="KUBE_EDITOR", in_memory=is_secret)
     while (text := await edit(text, f"{target.name}.yaml", notes)) not in (unchanged, ""):
         try:
             answer = await _replace(screen, offer, base, text)
@@ -157,7 +161,7 @@ async def _edit(screen: MainView, offer: Offer) -> None:
             base, text, unchanged = answer.theirs, merged or answer.mine, ""
             notes = ["based on the latest version: save to apply your changes, or empty the file to cancel"]
             continue
-        screen.show_notice(Notice(f"{target} updated", "ready"))
+        screen.show_notice(Notice(with_undo_key(f"{target} updated", answer.undo, screen.shared.keys), "ready"))
         return
     screen.show_notice(Notice(f"{target} not changed", "unknown"))
 

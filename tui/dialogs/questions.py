@@ -9,6 +9,7 @@ from typing import Any
 from core.actions import Parameter, subjects_of
 from core.api.objects import Target
 from core.api.status import ComponentStatus
+from tui.dialogs.deletions import describe_undo
 from tui.dialogs.form import Field, confirmation_field, field_of
 from tui.dialogs.question import Question
 from tui.state.console_actions import Offer
@@ -16,6 +17,8 @@ from tui.widgets.text import Tone
 
 _MAX_NAMED = 6
 """Objects that a question names, at most."""
+
+_FINAL = "This cannot be undone."
 
 _RUNNING = frozenset({"instance", "workload", "cronjob", "node", "release"})
 
@@ -121,7 +124,8 @@ def live_question(offer: Offer, command: str, affected: Sequence[tuple[str, Tone
     sentences = _named(offer.selection.objects)
     destroys = offer.action.danger == "destroys"
     if destroys:
-        sentences.append((_describe_stopping(offer), "warn"))
+        undoing = describe_undo(offer.selection.objects) if offer.action.id == "delete" else ""
+        sentences.append((" ".join(filter(None, [_describe_stopping(offer), undoing])) or _FINAL, "warn"))
     sentences += [*affected, ("", "text"), (command, "dim")]
     return Question(f"{offer.action.title}: {offer.target}", sentences, offer.action.title, defaults_to_no=destroys)
 
@@ -136,7 +140,7 @@ def _describe_stopping(offer: Offer) -> str:
     them = "it" if len(offer.selection.objects) == 1 else "them"
     if any(target.kind.built_in == "Namespace" for target in offer.selection.objects):
         return f"Every object in {them} is deleted, too."
-    return f"Everything running in {them} will stop." if runs else "This cannot be undone."
+    return f"Everything running in {them} will stop." if runs else ""
 
 
 def command_question(offer: Offer, run: str) -> Question:

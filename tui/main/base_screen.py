@@ -195,7 +195,9 @@ class BaseScreen(HoldableScreen, UniformContainer, inherit_bindings=False):
         self.app.push_screen(OperationsScreen(self.shared, self.operations))
 
     def _operation_changed(self, operation: Operation) -> None:
-        notice = Notice(operation.notice, operation.state)
+        from tui.state.operations import with_undo_key
+
+        notice = Notice(with_undo_key(operation.notice, operation.undo, self.shared.keys), operation.state)
         self.show_notice(notice)
         if operation.ended is not None:
             self.show_on_top(notice)

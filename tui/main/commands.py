@@ -6,7 +6,6 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import replace
 
 from core.api.live.changes import ChangesQuery
-from core.api.live.comparison import NamespaceRef
 from core.api.logs import LogQuery
 from core.api.objects import ClusterRef, Kind
 from core.api.tables import TableQuery
@@ -54,6 +53,7 @@ class Commands:
         self._namespaces: dict[ClusterRef, Sequence[str]] = {}
         self._verbs: Mapping[str, Run] = {
             **dict.fromkeys(LIFECYCLE_COMMANDS, self._lifecycle),
+            **dict.fromkeys(("undo", "apply", "create"), self._write),
             "ctx": self._ctx,
             "env": self._env,
             "ns": self._ns,
@@ -149,6 +149,11 @@ class Commands:
         if not await run_unless_kind(self._screen, command, self._shown_clusters()):
             await self._show(command)
 
+    async def _write(self, command: Command) -> None:
+        from tui.actions.writing.commands import run_command
+
+        await run_command(self._screen, command, self._shown_clusters())
+
     async def _last_view(self, command: Command) -> None:
         await self._navigation.toggle()
 
@@ -221,19 +226,9 @@ class Commands:
             await screen.open_objects(view_of_object(target))
 
     async def _compare(self, command: Command) -> None:
-        from tui.actions.compare import compare_namespaces
+        from tui.actions.compare import compare_namespaces, named_namespaces
 
-        await compare_namespaces(self._screen, *self._places(command))
-
-    def _places(self, command: Command) -> tuple[NamespaceRef, NamespaceRef]:
-        """The two namespaces that `:compare` names: one in two clusters, or two in one."""
-        names, clusters = command.namespaces or (), command.clusters or ()
-        if len(clusters) < 2 and len(names) < 2:
-            clusters = (*self._shown_clusters()[:1], *clusters)
-        clusters = clusters or tuple(self._shown_clusters()[:1])
-        if not names or not clusters or len(names) + len(clusters) < 3 or max(len(names), len(clusters)) > 2:
-            raise CommandError("name a namespace and two clusters, for example `:compare shop @lab/alpha @prod`")
-        return NamespaceRef(clusters[0], names[0]), NamespaceRef(clusters[-1], names[-1])
+        await compare_namespaces(self._screen, *named_namespaces(command, self._shown_clusters()))
 
     def _target_clusters(self, command: Command) -> tuple[ClusterRef, ...]:
         """The clusters that the command names, by default the shown ones.

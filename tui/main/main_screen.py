@@ -303,9 +303,10 @@ class MainScreen(BaseScreen, inherit_bindings=False):
         await self.prompt.ask(text)
 
     def action_journal(self) -> None:
+        from tui.actions.writing.undo import undo
         from tui.runs.journal_screen import JournalScreen
 
-        self.app.push_screen(JournalScreen(self.shared))
+        self.app.push_screen(JournalScreen(self.shared, partial(undo, self)))
 
     def action_pulse(self) -> None:
         self.prompt.run("pulse")

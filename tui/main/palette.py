@@ -19,7 +19,7 @@ from tui.themes.command_settings import UserCommand
 from tui.widgets.messages import Notice
 
 _ALSO_ACTIONS = frozenset({"backup", "catalogue"})
-_WITH_ARGUMENTS = frozenset({"ctx", "env", "ns", "import", "find", "compare"})
+_WITH_ARGUMENTS = frozenset({"ctx", "env", "ns", "import", "apply", "find", "compare"})
 """Commands that the palette puts into the prompt."""
 
 

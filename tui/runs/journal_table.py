@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
+from core.api.live.writing import Undoable
 from core.api.operations import JournalEntry, Result
 from tui.widgets.glyphs import State
 from tui.widgets.table import Column, Table
@@ -21,6 +22,7 @@ _STATES: Mapping[Result, State] = {
 
 KEYS = (
     ("enter", "Details"),
+    ("u", "Undo"),
     ("/", "Filter"),
     ("c", "Copy the command"),
     ("S", "Save"),
@@ -35,10 +37,31 @@ class JournalRow:
     """A row of the table."""
 
     entry: JournalEntry
+    kept: Undoable | None = None
 
     @property
     def key(self) -> str:
-        return str(self.entry.id)
+        # A server and this home each count their entries.
+        return f"{self.entry.id} {self.entry.started}"
+
+    @property
+    def undo(self) -> str:
+        return "" if self.kept is None else "undone" if self.kept.is_undone else "possible"
+
+
+def journal_rows(entries: Sequence[JournalEntry], kept: Sequence[Undoable], text: str) -> list[JournalRow]:
+    """The entries with their undo. A server records requests, not actions, so an undo there gets a row of its own."""
+    by_entry = {(each.entry, each.environment, each.action): each for each in kept if each.entry}
+    rows = [JournalRow(entry, by_entry.get((entry.id, entry.environment, entry.action))) for entry in entries]
+    own = (JournalRow(_entry_of(each), each) for each in kept if not each.entry)
+    return [*rows, *(row for row in own if text.lower() in entry_text(row.entry).lower())]
+
+
+def _entry_of(kept: Undoable) -> JournalEntry:
+    place = kept.environment, kept.cluster, kept.subject
+    return JournalEntry(
+        0, kept.time, kept.time, "you", kept.action, *place, "succeeded", "kept on this computer", "", ""
+    )
 
 
 def journal_table() -> Table[JournalRow]:
@@ -50,6 +73,7 @@ def journal_table() -> Table[JournalRow]:
             Column("OBJECT", lambda row, now: row.entry.subject, lambda row: (row.entry.subject,)),
             Column("WHERE", lambda row, now: _place(row.entry), lambda row: (_place(row.entry),)),
             Column("RESULT", lambda row, now: row.entry.result, lambda row: (row.entry.result,), shows_state=True),
+            Column("UNDO", lambda row, now: row.undo, lambda row: (row.undo,), sparse=True, stays=True),
             Column("TOOK", _took, lambda row: (row.entry.ended or 0,), right=True, ages=True),
             Column("BY", lambda row, now: row.entry.user, lambda row: (row.entry.user,)),
             Column("MESSAGE", lambda row, now: _message(row.entry), lambda row: (_message(row.entry),)),

@@ -13,6 +13,7 @@ import shlex
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from difflib import get_close_matches
+from pathlib import Path
 from typing import TypeVar
 
 from core.api.objects import ClusterRef
@@ -59,6 +60,9 @@ COMMANDS: dict[str, str] = {
     "containers": "show containers with their probes, usage and limits",
     "users": "show the users that have roles, and what they may do",
     "groups": "show the groups that have roles, and what they may do",
+    "undo": "undo the last change of an object",
+    "apply": "apply a file or folder of manifests, after showing the differences",
+    "create": "create objects in the editor, from a template of a kind",
     "sanitize": "delete the finished pods of the table",
     "tree": "show workloads down to their containers, with what they use",
     "changes": "show what changed in the last 10 minutes, or in `1h`",
@@ -83,6 +87,7 @@ ALIASES = {
     "qa": "quit",
     "?": "help",
     "init": "new",
+    "dir": "apply",
     "alias": "aliases",
     "pulses": "pulse",
     "pu": "pulse",
@@ -156,6 +161,8 @@ _WORD = re.compile(r"(?:\s(?:not)?in\s?\([^()]*\)|\S)+")
 
 _ALL_NAMESPACES = ("all", "-A", "--all-namespaces")
 
+_WITH_PATH = ("import", "apply")
+
 _PODS = ("pod", "pods", "po")
 """kubectl's words for pods, as in "pod/coredns"."""
 
@@ -180,7 +187,7 @@ def parse_command(
     if not words:
         raise CommandError("enter a kind or a command, such as `:pods`")
     verb = ALIASES.get(words[0].lower(), words[0].lower())
-    if verb == "import":
+    if verb in _WITH_PATH:
         return Command(verb, _path(typed[len(words[0]) :].strip()))
     if verb in COMMANDS and verb not in (*SCOPED_COMMANDS, *LIFECYCLE_COMMANDS):
         return Command(verb, tuple(words[1:]))
@@ -293,13 +300,17 @@ def completion(text: str, candidates: CompletionWords) -> str | None:
     if not space:
         return _first_match(word, [*sorted(candidates.kinds, key=len), *COMMANDS])
     verb = prefix.split()[0].lower() if prefix.split() else ""
-    if word.startswith("@") or ALIASES.get(verb, verb) == "ctx":
+    if ALIASES.get(verb, verb) in _WITH_PATH:
+        completed = _first_match(word, _paths_from(word))
+    elif word.startswith("@") or ALIASES.get(verb, verb) == "ctx":
         mark = "@" if word.startswith("@") else ""
         before, comma, last = word.removeprefix(mark).rpartition(",")
         completed = _first_match(last, candidates.clusters)
         completed = None if completed is None else f"{mark}{before}{comma}{completed}"
     elif verb == "env":
         completed = _first_match(word, candidates.environments)
+    elif verb == "create":
+        completed = _first_match(word, sorted(candidates.kinds, key=len))
     elif verb == "theme":
         completed = _first_match(word, candidates.themes)
     else:
@@ -359,6 +370,16 @@ def _alternatives(name: str, names: Sequence[str]) -> str:
 def _matching(name: str, clusters: Sequence[ClusterRef]) -> Sequence[ClusterRef]:
     exact = [cluster for cluster in clusters if name and name in (str(cluster), cluster.cluster)]
     return exact or [cluster for cluster in clusters if name and name in (cluster.environment, cluster.context)]
+
+
+def _paths_from(word: str) -> list[str]:
+    """The paths in the folder that is typed."""
+    folder = word[: word.rfind("/") + 1]
+    try:
+        return sorted(folder + path.name for path in Path(folder).expanduser().iterdir())
+    except (OSError, RuntimeError, ValueError):
+        # The command itself says what is wrong with a path.
+        return []
 
 
 def _first_match(word: str, choices: Iterable[str]) -> str | None:

@@ -83,6 +83,8 @@ _YIELDING: Mapping[str, Mapping[str, str]] = {
     "dollar_sign": {"action.passwords": NO_KEY},
     "ctrl+z": {"app.suspend": NO_KEY},
     "m": {"objects.notify": NO_KEY},
+    "ctrl+u": {"app.undo": NO_KEY},
+    "number_sign": {"action.label": NO_KEY},
 }
 """Default keys that older settings may use for something else, each with the keys that its binding gets instead."""
 

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from core.api.live.clusters import Arguments, LiveApi
 from core.api.objects import Target
 from core.api.operations import Finished, Progress
+from tui.state.key_hints import key_of
 from tui.widgets.glyphs import State
 
 
@@ -20,6 +21,8 @@ class Operation:
     state: State = "working"
     messages: list[tuple[State, str]] = field(default_factory=list)
     ended: float | None = None
+    undo: str = ""
+    """The id under which it can be undone."""
 
     @property
     def latest_message(self) -> str:
@@ -43,6 +46,11 @@ class Operation:
         """Finish the operation with a last message."""
         self.state, self.ended = state, now
         self.add_message(state, text)
+
+
+def with_undo_key(text: str, undo: str, keys: Mapping[str, str]) -> str:
+    """The notice of an action, which offers its undo if it has one."""
+    return f"{text} – {key_of('app.undo', 'ctrl+u', keys)} undoes it" if undo else text
 
 
 _STATES: dict[str, State] = {"info": "ready", "warning": "degraded", "error": "failed"}
@@ -82,6 +90,7 @@ class Operations:
 
     def _record(self, operation: Operation, update: Progress | Finished) -> None:
         if isinstance(update, Finished):
+            operation.undo = update.undo
             operation.end("failed" if update.failed else "ready", update.text, self._clock())
             return
         about = f"{update.target.name}: " if update.target is not None else ""

@@ -20,14 +20,18 @@ _NOTE_PREFIX = "# gondolier: "
 """The prefix of notes in the edited file, which are removed afterwards."""
 
 
-async def edit_text(app: App[None], text: str, name: str, notes: Sequence[str] = (), *, variable: str = "") -> str:
+async def edit_text(
+    app: App[None], text: str, name: str, notes: Sequence[str] = (), *, variable: str = "", in_memory: bool = False
+) -> str:
     """Open a text in the editor of this variable, `$VISUAL` or `$EDITOR`, with notes above it; returns the edited text.
+
+    With `in_memory`, the file is on no disk if the system has a place for that.
 
     Raises:
         Trouble: the editor does not exist, has no terminal, or does not save valid text.
     """
     command = _command(next((name for name in (variable, "VISUAL") if os.environ.get(name)), "EDITOR"))
-    with tempfile.TemporaryDirectory(prefix="gondolier-edit-") as directory:
+    with tempfile.TemporaryDirectory(prefix="gondolier-edit-", dir=_memory() if in_memory else None) as directory:
         path = Path(directory) / name
         path.touch(mode=0o600)
         path.write_text(_as_comments(notes) + text, encoding="utf-8")
@@ -40,6 +44,11 @@ async def edit_text(app: App[None], text: str, name: str, notes: Sequence[str] =
                 before = _as_comments([str(error)]).encode() + data
                 path.write_bytes(before)
         raise _trouble("the editor does not save valid text", "configure it to save files as UTF-8")
+
+
+def _memory() -> str | None:
+    places = (os.environ.get("XDG_RUNTIME_DIR", ""), "/dev/shm")
+    return next((place for place in places if os.access(place, os.W_OK)), None)
 
 
 async def _run_editor(app: App[None], command: Sequence[str], path: Path) -> bytes:

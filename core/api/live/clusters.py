@@ -113,8 +113,15 @@ class LiveApi(TablesApi, Protocol):
         """The object as YAML; without `reveal`, a Secret's values and copies in annotations are hidden."""
         ...
 
+    async def editable(self, target: Target) -> str:
+        """The object as YAML to edit; a Secret has its values as plain texts, which counts as revealing them.
+
+        Where a guardrail is against that, they stay hidden, and can still be replaced.
+        """
+        ...
+
     async def replace(self, target: Target, base: str, edited: str) -> Replaced | EditConflict:
-        """Replace an object with its edited YAML; `base` is the original text from `yaml`.
+        """Replace an object with its edited YAML; `base` is the original text from `editable` or `yaml`.
 
         Raises:
             Refusal: the text does not describe this object, or the server rejects it.

@@ -65,6 +65,11 @@ def unread_paths(text: str, file: Path | None) -> list[str]:
     return list(dict.fromkeys(named.path for named in pinned if named.source or _resolved(named.path, file).exists()))
 
 
+async def read_manifest_files(path: str) -> Attachment:
+    """The files of one path, as for the `files` of a KubernetesManifest; it begins in the working directory."""
+    return await _attachment(NamedPath((), path, "manifests"), None, None)
+
+
 def _resolved(path: str, file: Path | None) -> Path:
     return expand_path(path if file is None or path.startswith("~") else str(file.absolute().parent / path))
 

@@ -178,17 +178,26 @@ class Cluster:
         """Create an object in a collection, or call a subresource; raises Conflict if the object exists."""
         return await self._write("POST", path, body, query=[("fieldManager", FIELD_MANAGER)])
 
-    async def apply(self, manifest: Object, *, over: str | None = None, dry_run: bool = False) -> Object:
+    async def apply(
+        self,
+        manifest: Object,
+        *,
+        over: str | None = None,
+        dry_run: bool = False,
+        manager: str = FIELD_MANAGER,
+        path: str = "",
+    ) -> Object:
         """Server-side apply that takes over fields from other managers.
 
-        The field manager is "gondolier"; fields from an earlier apply that are missing in the manifest are removed.
+        Fields from an earlier apply of this manager that are missing in the manifest are removed.
         `over` is the resourceVersion that the manifest is based on, "" for a new object: raises Conflict if it differs.
         """
         if over is not None:
             manifest = manifest | {"metadata": manifest["metadata"] | {"resourceVersion": over or _NO_VERSION}}
-        query = [("fieldManager", FIELD_MANAGER), ("force", "true")]
+        query = [("fieldManager", manager), ("force", "true")]
         query += [("dryRun", "All")] if dry_run else []
-        return await self._write("PATCH", await self.path_of(manifest), manifest, query=query, content=_APPLY)
+        path = path or await self.path_of(manifest)
+        return await self._write("PATCH", path, manifest, query=query, content=_APPLY)
 
     async def patch(self, path: str, body: Object, *, uid: str = "") -> Object:
         """Apply a merge patch to an object or a subresource (RFC 7386: null removes a field).

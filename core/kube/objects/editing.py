@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import base64
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from typing import Any
 
@@ -15,12 +15,12 @@ from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
 from core.kube.client.errors import Conflict, Forbidden
 from core.kube.objects.edit_conflicts import align_server_fields, merge_edits
+from core.kube.objects.secret_text import as_stored, as_text, is_revealed, is_text_form, text_scalar
 from core.model.parsing.yaml_reader import SyntaxProblem, UnreadableYaml
 from core.model.parsing.yaml_reader import read as read_tree
-from core.model.parsing.yaml_scalars import object_scalar
 from core.model.parsing.yaml_writer import represent_text
 from core.support.errors import NotFound, Refusal
-from core.support.redact.objects import has_placeholders, hide_secret_data, restore_hidden
+from core.support.redact.objects import hide_secret_data, restore_hidden
 
 LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 
@@ -73,8 +73,19 @@ async def read_yaml(cluster: Cluster, target: Target, *, managed_fields: bool = 
     return to_yaml(manifest if reveal else hide_secret_data(manifest))
 
 
-async def replace_yaml(cluster: Cluster, target: Target, base: str, edited: str) -> Replaced | EditConflict:
+async def read_secret_text(cluster: Cluster, target: Target, *, reveal: bool) -> str:
+    """A Secret as YAML to edit, with plain texts instead of base64."""
+    secret = await read_object(cluster, target)
+    secret["metadata"].pop("managedFields", None)
+    return to_yaml(as_text(secret, reveal=reveal))
+
+
+async def replace_yaml(
+    cluster: Cluster, target: Target, base: str, edited: str, saved: Callable[[Object, Object], None] | None = None
+) -> Replaced | EditConflict:
     """Replace an object with its edited YAML; what is still hidden in the text keeps its value.
+
+    `saved` gets the object as it was, and as it is afterwards.
 
     Raises:
         Refusal: nothing was changed, the text describes another object, or the server rejects it.
@@ -86,12 +97,14 @@ async def replace_yaml(cluster: Cluster, target: Target, base: str, edited: str)
     _check_identity(before, ours)
     # The original resourceVersion lets the server detect changes since the object was read.
     ours["metadata"]["resourceVersion"] = before["metadata"].get("resourceVersion")
-    complete = await _with_hidden_parts(cluster, target, ours)
+    stored, current = as_stored(ours) if is_text_form(ours) else ours, await read_object(cluster, target)
     try:
-        return Replaced(to_yaml(_shown(await _save(cluster, target, complete))))
+        answer = await _save(cluster, target, restore_hidden(stored, current))
     except Conflict as conflict:
-        theirs = _shown(await read_object(cluster, target))
-        return _conflict(before, ours, theirs, conflict.what)
+        return _conflict(before, ours, _shown(await read_object(cluster, target), before), conflict.what)
+    if saved is not None:
+        saved(current, answer)
+    return Replaced(to_yaml(_shown(answer, before)))
 
 
 async def _save(cluster: Cluster, target: Target, manifest: Object) -> Object:
@@ -104,35 +117,30 @@ async def _save(cluster: Cluster, target: Target, manifest: Object) -> Object:
     current = await read_object(cluster, target)
     if "managedFields" not in manifest["metadata"]:
         current["metadata"].pop("managedFields", None)
-    patch = _merge_patch(current, manifest)
+    patch = merge_patch(current, manifest)
     # With it, the server refuses the patch if the object has changed since the text was read.
     patch.setdefault("metadata", {})["resourceVersion"] = manifest["metadata"]["resourceVersion"]
     return await cluster.patch(path_of(target), patch)
 
 
-def _merge_patch(before: Object, after: Object) -> Object:
+def merge_patch(before: Object, after: Object) -> Object:
     """The merge patch that turns one mapping into another (RFC 7386)."""
     patch: Object = dict.fromkeys(before.keys() - after.keys())
     for key, value in after.items():
         old = before.get(key)
         if isinstance(old, dict) and isinstance(value, dict):
-            patch |= {key: inner} if (inner := _merge_patch(old, value)) else {}
+            patch |= {key: inner} if (inner := merge_patch(old, value)) else {}
         # Python takes 1 and true for equal.
         elif repr(old) != repr(value):
             patch[key] = value
     return patch
 
 
-async def _with_hidden_parts(cluster: Cluster, target: Target, ours: Object) -> Object:
-    """An edited object with the real values in place of the remaining placeholders."""
-    if not has_placeholders(ours):
-        return ours
-    return restore_hidden(ours, await read_object(cluster, target))
-
-
-def _shown(manifest: Object) -> Object:
-    manifest["metadata"].pop("managedFields", None)
-    return hide_secret_data(manifest)
+def _shown(manifest: Object, base: Object) -> Object:
+    """An object in the form that the edit began with."""
+    metadata = {name: value for name, value in manifest["metadata"].items() if name != "managedFields"}
+    manifest = manifest | {"metadata": metadata}
+    return as_text(manifest, reveal=is_revealed(base)) if is_text_form(base) else hide_secret_data(manifest)
 
 
 def declared_replicas(text: str) -> object:
@@ -165,7 +173,7 @@ _Dumper.add_representer(str, _block)
 
 def _manifest(text: str) -> Object:
     try:
-        tree = read_tree(text, object_scalar)
+        tree = read_tree(text, text_scalar)
     except UnreadableYaml as error:
         raise Refusal(_describe_problem(error.mistake)) from None
     if tree.mistakes:

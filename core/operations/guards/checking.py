@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
+from core import actions
 from core.actions import Action, Selection, guardrails, subjects_of
 from core.api.live.clusters import Arguments
-from core.api.objects import Target
+from core.api.objects import ClusterRef, Target
 from core.api.operations import Unconfirmed
 from core.operations.connections import ClusterConnections, client_of
 from core.operations.guards.removals import REMOVALS, removed_by
@@ -46,6 +47,13 @@ class ActionCheck:
         if reason := guardrails.refusal(action, selection):
             raise Refusal(reason)
         _check_confirmed(action, selection)
+
+    async def check_writable(self, name: str, cluster: ClusterRef) -> None:
+        """Refuse an action in a read-only place, before its objects are known."""
+        read_only = await self._guards.read_only_among([cluster.environment])
+        selection = Selection(await self._guards.status(cluster.environment), read_only=read_only)
+        if reason := actions.action(name).refusal(selection):
+            raise Refusal(reason)
 
     async def _removed(
         self, action: Action, selection: Selection, arguments: Arguments

@@ -115,6 +115,7 @@ REMOVALS: Mapping[str, Finder] = {
     "scale": _scaled,
     "scale-down": _scaled_down,
     "edit": _scaled,
+    "apply": _scaled,
     "sync": _pruned,
 }
 """By action id; a rollout replaces its pods and does not count."""

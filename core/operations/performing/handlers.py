@@ -15,6 +15,7 @@ from core.kube.operations.drain import cordon, drain, uncordon
 from core.kube.operations.scale import desired_replicas, scale
 from core.kube.streams.copying import copy_from, copy_to
 from core.operations.performing import helm
+from core.operations.performing.labels import set_labels
 from core.operations.performing.operation import Handler, Operation
 from core.support.errors import Refusal, Trouble
 
@@ -213,6 +214,7 @@ HANDLERS: Mapping[str, Handler] = {
     "uninstall": helm.uninstall,
     "trigger": _trigger,
     "set-image": _set_image,
+    "label": set_labels,
     "recreate": _recreate,
     "restart-instance": _restart_instance,
     "cordon": _cordon,

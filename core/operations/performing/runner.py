@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncGenerator, Sequence
+from collections.abc import AsyncGenerator, Callable, Sequence
 from contextlib import aclosing
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from functools import partial
+from typing import TYPE_CHECKING
 
 from core.actions import Action, action
 from core.api.live.clusters import Arguments
@@ -21,6 +23,9 @@ from core.operations.performing.handlers import HANDLERS
 from core.operations.performing.operation import Handler, Operation
 from core.support.errors import Refusal, Trouble
 
+if TYPE_CHECKING:
+    from core.operations.undo.keeping import Keeper
+
 AT_ONCE = 8
 """The number of objects that an operation changes concurrently."""
 
@@ -29,8 +34,14 @@ class OperationRunner:
     """Runs the live actions of the registry."""
 
     def __init__(
-        self, connections: ClusterConnections, journal: JournalWriter, check: ActionCheck, nodes: NodeAccess
+        self,
+        connections: ClusterConnections,
+        journal: JournalWriter,
+        check: ActionCheck,
+        nodes: NodeAccess,
+        keeper: Callable[[], Keeper],
     ) -> None:
+        self._keeper = keeper
         self._connections = connections
         self._journal = journal
         self._check = check
@@ -44,6 +55,8 @@ class OperationRunner:
         Raises:
             Refusal: the operation does not exist, or is not possible now.
         """
+        from core.operations.performing.undoable import noting
+
         requested, handler = _find_operation(name)
         if not targets:
             raise Refusal(f"{requested.title}: nothing is selected")
@@ -53,15 +66,19 @@ class OperationRunner:
         environment, cluster = next(iter(places)) if len(places) == 1 else (first.cluster.environment, "")
         subject = ", ".join(str(target) for target in targets)
         command = command_line(name, targets, arguments)
-        async with recording(self._journal, NewEntry(name, environment, cluster, subject, command)) as entry:
-            operation = _RunningOperation(
-                self._connections, self._nodes, handler, requested, arguments, entry, len(targets) > 1
-            )
-            async with aclosing(operation.progress(targets)) as updates:
-                async for progress in updates:
-                    yield progress
+        new, keeper = NewEntry(name, environment, cluster, subject, command), self._keeper()
+        async with recording(self._journal, new) as entry:
+            async with keeper.keeping(new, entry) as kept:
+                handler = partial(noting, keeper, kept, name, handler)
+                operation = _RunningOperation(
+                    self._connections, self._nodes, handler, requested, arguments, entry, len(targets) > 1
+                )
+                async with aclosing(operation.progress(targets)) as updates:
+                    async for progress in updates:
+                        yield progress
+            entry.text = kept.described(entry.text)
         # The journal entry is complete before `Finished` is sent, because the receiver may read it.
-        yield operation.finished(len(targets))
+        yield replace(operation.finished(len(targets)), undo=kept.id)
 
 
 @dataclass(slots=True)

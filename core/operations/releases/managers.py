@@ -22,7 +22,7 @@ from core.support.errors import Trouble
 
 _SCALINGS = frozenset({"scale", "scale-up", "scale-down"})
 _REVERTED = _SCALINGS | {
-    *("edit", "set-image", "delete", "restart", "undo", "hold", "suspend", "rollback-release", "uninstall")
+    *("edit", "label", "set-image", "delete", "restart", "undo", "hold", "suspend", "rollback-release", "uninstall")
 }
 """The actions that change what somebody may have declared."""
 

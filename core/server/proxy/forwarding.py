@@ -23,7 +23,14 @@ from core.operations.home import NewEntry
 from core.operations.journaling import OpenEntry, recording
 from core.server.access.callers import Caller
 from core.server.proxy.relay import relay
-from core.server.proxy.requests import RESPONSE_HEADERS, ClusterRequest, lists_content, parse_request, passing
+from core.server.proxy.requests import (
+    RESPONSE_HEADERS,
+    ClusterRequest,
+    is_dry_run,
+    lists_content,
+    parse_request,
+    passing,
+)
 from core.server.proxy.roles import PROXY, group_of, user_of
 from core.server.proxy.upstreams import Upstreams
 from core.server.service import Service
@@ -69,7 +76,8 @@ class Proxy:
         caller, service = connection.state.caller, self._service
         ref, request = _parse(connection)
         query = connection.scope["query_string"].decode("latin-1")
-        request = replace(request, lists_content=lists_content(connection.headers.get("accept", ""), query))
+        accept = connection.headers.get("accept", "")
+        request = replace(request, lists_content=lists_content(accept, query), is_dry_run=is_dry_run(query))
         target = f"{request.path}?{query}" if query else request.path
         await service.call(service.environment, caller, ref.environment)
         service.enter(ref.environment)

@@ -51,6 +51,7 @@ class ClusterRequest:
     name: str = ""
     subresource: str = ""
     lists_content: bool = False
+    is_dry_run: bool = False
 
     @property
     def action(self) -> str:
@@ -63,6 +64,8 @@ class ClusterRequest:
             )
         if self.group in _REVIEWS:
             return ""
+        if self.is_dry_run and self.method == "PATCH" and not self.subresource:
+            return "dry-run"
         return _SUBRESOURCE_WRITES.get(self.subresource) or _WRITES.get(self.method, "edit")
 
     @property
@@ -94,6 +97,11 @@ def lists_content(accept: str, query: str) -> bool:
         options.get("watch") in ("1", "true") and options.get("resourceVersion", "0") not in ("", "0")
     )
     return not has_names_only and not follows
+
+
+def is_dry_run(query: str) -> bool:
+    """Whether the query asks for a dry run in a form that the API server cannot read otherwise."""
+    return "dryRun=All" in query.split("&") and "#" not in query
 
 
 def parse_request(method: str, path: str) -> ClusterRequest:

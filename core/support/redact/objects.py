@@ -74,14 +74,14 @@ def hide_copies(manifest: Mapping[str, Any]) -> dict[str, Any]:
 
 def has_placeholders(manifest: Mapping[str, Any]) -> bool:
     """Whether an object has parts that `hide_secret_data` has hidden."""
-    return any(_is_placeholder(value) for table in _hidable(manifest).values() for value in table.values())
+    return any(is_placeholder(value) for table in _hidable(manifest).values() for value in table.values())
 
 
 def restore_hidden(edited: Mapping[str, Any], live: Mapping[str, Any]) -> dict[str, Any]:
     """An object with the placeholders of `hide_secret_data` replaced by their live values, or dropped if gone."""
     restored, live_parts = copy.deepcopy(dict(edited)), _hidable(live)
     for part, table in _hidable(restored).items():
-        for key in [key for key, value in table.items() if _is_placeholder(value)]:
+        for key in [key for key, value in table.items() if is_placeholder(value)]:
             if key in live_parts.get(part, ()):
                 table[key] = live_parts[part][key]
             elif part == "annotations":
@@ -93,7 +93,8 @@ def _hidable(manifest: Mapping[str, Any]) -> dict[str, dict[str, Any]]:
     return {"annotations": _annotations(manifest), **{part: manifest[part] for part in _value_parts(manifest)}}
 
 
-def _is_placeholder(value: Any) -> bool:
+def is_placeholder(value: Any) -> bool:
+    """Whether a value is what `hide_secret_data` has put in the place of a secret."""
     return isinstance(value, str) and _PLACEHOLDER.fullmatch(value) is not None
 
 

@@ -35,7 +35,14 @@ GUARDED = [*filter(is_guarded, LIVE_ACTIONS), user_command(dangerous=True)]
 KUSTOMIZATION = FLUX_KINDS[0]
 DEFINITION = Kind("CustomResourceDefinition", "customresourcedefinitions", "apiextensions.k8s.io/v1", False)
 POD_SPEC = {"containers": [{"name": "main", "image": "nginx:1.29"}]}
-ARGUMENTS: Arguments = {"replicas": 3, "container": "main", "image": "other", "local": __file__, "remote": "/tmp/a"}
+ARGUMENTS: Arguments = {
+    "replicas": 3,
+    "container": "main",
+    "image": "other",
+    "local": __file__,
+    "remote": "/tmp/a",
+    "labels": "tier=web",
+}
 
 
 def deployment(name: str, replicas: int = 1) -> Object:

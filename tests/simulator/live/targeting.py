@@ -250,6 +250,6 @@ class TestRemovals:
 
     async def test_read_only_refuses_a_dangerous_command(self, live: Live, cluster: Cluster) -> None:
         settings = await create(cluster, CONFIG_MAP, "closed")
-        await live._check._guards.set_read_only("lab", True)
+        await live.action_check._guards.set_read_only("lab", True)
         assert "is read-only" in await attempt(live, user_command(dangerous=True), settings)
         assert await attempt(live, user_command(), settings) == ""

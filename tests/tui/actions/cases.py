@@ -285,6 +285,8 @@ LIVE = (
          Refused(_READ_ONLY, NODE, read_only)),
     Case("delete", WEB, AskScreen, _perform("delete", _WEB, grace=None, force=False, propagation="Background"), TAKE,
          Refused("kube-2 is a machine of lab/alpha", NODE)),
+    Case("label", SECRETS, AskScreen, _perform("label", "Secret default/keys", labels="tier=web"),
+         (*"tier=web", "enter"), _no_right(SECRETS)),
 )  # fmt: skip
 
 CASES: tuple[Case, ...] = (*DECLARED, *INTERACTIVE, *CONSOLE, *LIFECYCLE, *LIVE)

@@ -30,6 +30,7 @@ from tests.tui.fakes.releases import FakeReleases
 from tests.tui.fakes.runs import FakeRuns
 from tests.tui.fakes.team import FakeTeam
 from tests.tui.fakes.versions import FakeVersions
+from tests.tui.fakes.writing import FakeApply, FakeUndo
 
 Call = tuple[object, ...]
 
@@ -72,6 +73,7 @@ class FakeBackend:
         self.journal = FakeJournal(self.live)
         self.guards = FakeGuards(self.live)
         self.versions = FakeVersions()
+        self.undo, self.apply = FakeUndo(), FakeApply()
         self.backups = FakeBackups(self.require)
         self.transfer = self.restores = FakeFiles(self._call, self.backups)
         self.orders = FakeOrders(self._call, self.require)

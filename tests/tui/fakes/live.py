@@ -147,6 +147,9 @@ class FakeLive:
         self._call("yaml", target)
         return self.texts.get("yaml", "")
 
+    async def editable(self, target: Target) -> str:
+        return await self.yaml(target)
+
     async def replace(self, target: Target, base: str, edited: str) -> Replaced | EditConflict:
         self._call("replace", target, base, edited)
         return self.edits
