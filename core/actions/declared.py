@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from core.actions.registry import Action, Subject, always
 from core.actions.selection import Selection
-from core.api.status import LIVE_RUN, ComponentStatus, PoolStatus
+from core.api.status import LIVE_RUN, ComponentStatus, InstanceStatus, PoolStatus
 
 
 def _require_idle(selection: Selection) -> str | None:
@@ -99,6 +99,25 @@ def _require_containers(selection: Selection) -> str | None:
     return _require_deployed(selection)
 
 
+def _require_running(selection: Selection) -> str | None:
+    containers = _containers(selection)
+    if containers and all(container.status in ("exited", "created") for container in containers):
+        return f"{selection.place} is stopped already"
+    return _require_containers(selection)
+
+
+def _require_stopped(selection: Selection) -> str | None:
+    containers = _containers(selection)
+    if containers and all(container.ready for container in containers):
+        return f"{selection.place} is running already"
+    return _require_containers(selection)
+
+
+def _containers(selection: Selection) -> list[InstanceStatus]:
+    """The selected containers; none without a status, where the run finds out."""
+    return [each for each in _component(selection).instances if selection.part in ("", each.name)]
+
+
 def _require_cluster(selection: Selection) -> str | None:
     environment = selection.environment
     if environment.deployed and not any(part.kind == "KubernetesCluster" for part in environment.components):
@@ -158,6 +177,8 @@ DECLARED: tuple[Action, ...] = (
     Action("recreate-pod", "Recreate its pods", _POD, "destroys", _require_deployed),
     Action("restart-containers", "Restart containers", _POD | _HOST, "changes", _require_containers),
     Action("recreate-containers", "Recreate containers", _HOST, "destroys", _require_containers),
+    Action("stop-containers", "Stop containers", _HOST, "changes", _require_running, "-"),
+    Action("start-containers", "Start containers", _HOST, "changes", _require_stopped, "+"),
     Action(ROLLBACK, "Roll back, with the data", _POD | _HOST, "destroys", _require_deployed),
     Action(KEEPING_DATA, "Roll back, keeping the data", _POD | _HOST, "changes", _require_deployed),
 )
@@ -172,6 +193,7 @@ INTERACTIVE: tuple[Action, ...] = (
     Action("passwords", "Generated passwords", _POD | _HOST, "none", _require_applications, "$", shows=True),
     Action("jobs", "Jobs: their last runs and logs", _POD | _HOST, "none", _require_applications, shows=True),
     Action("run", "Run a command in its image", _POD | _HOST - {"host"}, "none", _require_applications, shows=True),
+    Action("describe-containers", "Describe containers", _HOST, "none", _require_applications, "d", shows=True),
     Action("stats", "Container stats", _HOST, "none", _require_applications, "v", shows=True),
     Action("container-shell", "Container shell", _HOST - {"host"}, "none", _require_applications, "s", shows=True),
 )

@@ -163,6 +163,7 @@ LIVE: tuple[Action, ...] = (
         ),
         shows=True,
     ),
+    Action("variables", "Variables", _INSTANCE, "none", always, "v", (_GET,), shows=True),
     Action("show-node", "Show its node", _INSTANCE, "none", for_each_target(require_node), "o", shows=True),
     Action("show-owner", "Show its owner", _OBJECT | _RELEASE, "none", for_each_target(require_owner), "O", shows=True),
     Action("used-by", "Used by", _OBJECT, "none", always, "u", shows=True),

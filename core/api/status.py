@@ -100,7 +100,8 @@ class InstanceStatus:
     """A Kubernetes pod of a KubernetesPod component; `status` is the status in `kubectl get pods`.
 
     The last restart was `restarted_seconds` ago, None if there was none or its time is unknown. A container of a
-    Docker host has no `uid`. It is `stuck` if it waits for something that does not come, such as a node that fits.
+    Docker host has an `image`, and no `uid`. It is `stuck` if it waits for something that does not come, such as
+    a node that fits.
     """
 
     name: str
@@ -113,6 +114,7 @@ class InstanceStatus:
     restarted_seconds: int | None = None
     uid: str = ""
     stuck: bool = False
+    image: str = ""
 
 
 @dataclass(frozen=True, slots=True)

@@ -15,7 +15,7 @@ from core.backend.pod_logs import pod_log
 from core.environment.applications.variables import value_sources
 from core.environment.checks.deployed import requiring_deployment
 from core.environment.context import EnvironmentContext
-from core.environment.docker_hosts.actions import log_of_host, running_host, usage_of_host
+from core.environment.docker_hosts.actions import description_of_host, log_of_host, running_host, usage_of_host
 from core.kube.logs.lines import LogItem
 from core.kube.logs.merging import LogOptions, sort_records
 from core.kube.logs.merging import Records as LogRecords
@@ -66,6 +66,14 @@ class Applications(Jobs):
             raise Refusal("resource usage is available for Docker hosts only", where=component.name, fix=fix)
         async with self._records.context(declared) as context:
             return await usage_of_host(context, component.name, application)
+
+    async def describe(self, environment: str, place: str) -> str:
+        declared = self._records.deployed(environment)
+        component, application = self._records.application_host(declared, place)
+        if isinstance(component, KubernetesPod):
+            raise Refusal("this is not a Docker host", where=component.name, fix="describe one of its pods")
+        async with self._records.context(declared) as context:
+            return await description_of_host(context, component.name, application)
 
     async def passwords(self, environment: str, place: str) -> dict[str, str]:
         async with self._records.context(self._records.deployed(environment), interactive=False) as context:

@@ -231,6 +231,8 @@ class Phase(Enum):
     RECREATE_POD = _Row("recreate-pod", _APP, _S.APPLICATIONS, "recreate the pod")
     RESTART_CONTAINERS = _Row("restart-containers", _APP, _S.APPLICATIONS, "restart containers")
     RECREATE_CONTAINERS = _Row("recreate-containers", _APP, _S.APPLICATIONS, "recreate containers")
+    STOP_CONTAINERS = _Row("stop-containers", _APP, _S.APPLICATIONS, "stop containers")
+    START_CONTAINERS = _Row("start-containers", _APP, _S.APPLICATIONS, "start containers")
 
     FORMER_WORKERS = _Row(
         "former-workers", _COMPONENT, _S.REMOVAL, "move pods off the control planes", _T.DRAINS | _T.PRUNES

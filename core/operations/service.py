@@ -135,6 +135,11 @@ class Live(LiveTables):
             entry.text = f"the values of {target} were displayed"
         return values
 
+    async def variables(self, target: Target, *, reveal: bool = False) -> str:
+        from core.operations.variables import read_variables
+
+        return await read_variables(await self._cluster(target), target, self.secret if reveal else None)
+
     async def owners(self, target: Target) -> Sequence[Target]:
         client = await client_of(self._connections, target)
         chain = [] if target.kind == RELEASE else await owners(client.cluster, target, client.kinds)

@@ -44,6 +44,7 @@ _AREAS: dict[str, str] = {
     "FindScreen": "search results",
     "AliasesScreen": "aliases",
     "NamespacesScreen": "compared namespaces",
+    "VariablesScreen": "variables",
     "PreviewScreen": "undo, apply",
     "DifferenceScreen": "difference",
     "DiagnosisScreen": "why",

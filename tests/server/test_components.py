@@ -60,6 +60,7 @@ async def test_a_shell_that_cannot_start_says_why(home: Home, place: str, reason
 async def test_an_operator_gets_stats_but_neither_password_nor_shell(server: Server) -> None:
     async with backend_of(server.user("otto", "operate")) as backend:
         assert [usage.application for usage in await backend.applications.usage("lab", "box")] == ["pg"]
+        assert "POSTGRES_PASSWORD=[hidden]" in await backend.applications.describe("lab", "box/pg")
         with pytest.raises(NotAllowed, match="role change"):
             await backend.applications.passwords("lab", "box")
         with pytest.raises(NotAllowed, match="role own"):

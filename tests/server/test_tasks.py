@@ -52,7 +52,11 @@ def test_every_action_says_why_it_is_not_possible(server: Server, admin: Api) ->
         for offer in admin("GET", f"{LAB}/actions")
     }
 
-    assert {action for _, _, action in offers} == {*COMPONENT_ACTIONS} - {"recreate-containers"}
+    assert {action for _, _, action in offers} == {*COMPONENT_ACTIONS} - {
+        "recreate-containers",
+        "stop-containers",
+        "start-containers",
+    }
     assert offers["alpha", "", "scale-workers-up"] == offers["alpha", "gateway-1", "replace-node"] == ""
     reason = offers["alpha", "", "scale-workers-down"]
     assert "at least one worker must stay" in reason

@@ -15,6 +15,7 @@ from tui.actions.debugging import debug, shell
 from tui.actions.incident import save_incident
 from tui.actions.releases import release, release_objects
 from tui.actions.secret_values import reveal
+from tui.actions.variables import variables
 from tui.dialogs.choose import Choice, ChooseScreen
 from tui.dialogs.text import TextScreen
 from tui.logs.feed import TAIL, UNITS, LogFeed
@@ -201,6 +202,7 @@ VIEW_ACTIONS: Mapping[str, ViewAction] = {
     "history": history,
     "timeline": timeline,
     "reveal": reveal,
+    "variables": variables,
     "inside": daemon_status,
     "release": release,
     "release-objects": release_objects,

@@ -67,7 +67,7 @@ def question(offer: Offer, affected: Sequence[tuple[str, Tone]] = ()) -> Questio
         sentences.insert(0, (_REPLACEMENTS[offer.selection.environment.provider == "inventory"], "text"))
     if component is not None and offer.action.id in _UPKEEP:
         sentences[:0] = [(_UPKEEP[offer.action.id], "text"), _describe_outage(component, offer.selection.part)]
-    is_risky = destroys or offer.action.id in _UPKEEP
+    is_risky = destroys or offer.action.id in (*_UPKEEP, "stop-containers")
     return Question(f"{offer.action.title}: {target}", sentences, offer.action.title, defaults_to_no=is_risky)
 
 
@@ -78,6 +78,7 @@ _CONSEQUENCES = {
     "rollback": "{} gets its previous version, and the data that it had then. The document changes.",
     "rollback-keeping-data": "{} gets its previous version, on the present data. The document changes.",
     "restart-containers": "The containers of {} stop and start again.",
+    "stop-containers": "{} is down, also after a reboot, until you start it or deploy. Alerts count that as an outage.",
 }
 
 _UPKEEP = {

@@ -38,7 +38,10 @@ _SHORT_TITLES = {"LAST SEEN": "SEEN"}
 """Short titles for columns with narrow values."""
 
 _CLUSTER = "CLUSTER"
-_USEFUL = ("PORTS", "REQUESTS", "CPU", "MEMORY", "LIMITS", "PROBES", "CAPACITY", "PORT(S)", "HOSTS", "SCHEDULE")
+_USEFUL = (
+    *("%CPU/R", "%MEM/R", "PORTS", "REQUESTS", "CPU", "MEMORY", "LIMITS", "PROBES"),
+    *("CAPACITY", "PORT(S)", "HOSTS", "SCHEDULE"),
+)
 _STAYING = (
     _AGE,
     "%CPU/L",
@@ -73,7 +76,7 @@ _natural = lru_cache(maxsize=4096)(natural_key)
 def live_table(
     shape: TableShape, query: TableQuery, usages: Usages, glyphs: Glyphs, settings: ViewSettings | None = None
 ) -> Table[LiveRow]:
-    """Create an empty table: the name comes first; clusters and namespaces are shown if there are several."""
+    """Create an empty table: the name comes first; several clusters are named, several namespaces also grouped."""
     columns = [_ranked(_column(column), shape) for column in shape.columns]
     columns.sort(key=lambda column: column.title != _NAME)
     if any(column.prose for column in columns):
@@ -101,6 +104,8 @@ def live_table(
     table.is_finished = lambda row: shape.health(row) == "done"
     if shape.kind.built_in == "Event":
         _newest_first(table)
+    elif not shape.tree and (number := column_number(table.columns, _NAMESPACE)) is not None:
+        table.sort_by(number)
     if settings and (number := column_number(table.columns, settings.sort.removeprefix("-"))) is not None:
         table.sort_by(number, descending=settings.sort.startswith("-"))
     return table
@@ -163,6 +168,8 @@ def _column(column: LiveColumn) -> Column[LiveRow]:
     sort = column.sort if column.right or column.ages else partial(_naturally, column)
     if column.title == _NAME:
         sort = _by_name
+    elif column.title == _NAMESPACE:
+        sort = partial(_by_namespace, column)
     return Column(
         _SHORT_TITLES.get(column.title, column.title),
         column.text,
@@ -196,6 +203,16 @@ def _naturally(column: LiveColumn, row: LiveRow) -> SortKey:
 def _by_name(row: LiveRow) -> SortKey:
     """The sort key for the name column. Containers sort in the order in which they start."""
     return row.place if isinstance(row, TreeRow) else (natural_key(row.name), row.namespace)
+
+
+def _by_namespace(column: LiveColumn, row: LiveRow) -> SortKey:
+    return _shared_key(column.text(row, 0))
+
+
+@lru_cache(maxsize=4096)
+def _shared_key(text: str) -> SortKey:
+    """One key for all rows of a namespace, because tables open in this order."""
+    return (natural_key(text),)
 
 
 def _by_cluster(row: LiveRow) -> tuple[str]:

@@ -47,15 +47,16 @@ def pressure_tone(percentage: float) -> Tone:
 
 
 def usage_columns(shape: TableShape, usages: Usages, glyphs: Glyphs) -> list[Column[LiveRow]]:
-    """CPU and memory with their shares of the limit or of the node; the wide view adds requests and trends."""
+    """CPU and memory with their shares of the request and of the limit or the node; the wide view adds trends."""
     cpu, memory = _Meter(shape, usages, glyphs, "cpu"), _Meter(shape, usages, glyphs, "memory")
     mark = "" if shape.kind.built_in == "Node" else "/L"
     columns = [
         cpu.used("CPU", cpu_text),
+        *([cpu.of_request("%CPU/R")] if mark else ()),
         cpu.of_limit(f"%CPU{mark}"),
         memory.used("MEMORY", memory_text),
+        *([memory.of_request("%MEM/R")] if mark else ()),
         memory.of_limit(f"%MEM{mark}"),
-        *((cpu.of_request("%CPU/R"), memory.of_request("%MEM/R")) if mark else ()),
         cpu.trend("TREND CPU"),
         memory.trend("TREND MEM"),
     ]
@@ -84,7 +85,7 @@ class _Meter:
         percent = self._percent_of("requests")
         column = _amount_column(title, percent, "{:.0f}%".format)
         # More than was requested is allowed, but not guaranteed: a warning at most.
-        return replace(column, wide=True, right=True, tone=lambda row: pressure_tone(min(percent(row, 0) or 0, _HIGH)))
+        return replace(column, right=True, tone=lambda row: pressure_tone(min(percent(row, 0) or 0, _HIGH)))
 
     def trend(self, title: str) -> Column[LiveRow]:
         def text(row: LiveRow, now: float) -> str:

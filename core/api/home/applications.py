@@ -29,6 +29,10 @@ class ConsoleApplicationsApi(Protocol):
         """The resource usage of a Docker host's containers."""
         ...
 
+    async def describe(self, environment: str, place: str) -> str:
+        """The description of a Docker host's containers, without secrets."""
+        ...
+
     async def passwords(self, environment: str, place: str) -> Mapping[str, str]:
         """The generated credentials that exist, by "APPLICATION/VARIABLE"; the journal records who read them."""
         ...

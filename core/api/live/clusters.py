@@ -132,6 +132,10 @@ class LiveApi(TablesApi, Protocol):
         """The values of a Secret, byte for byte."""
         ...
 
+    async def variables(self, target: Target, *, reveal: bool = False) -> str:
+        """The resolved variables of a pod's containers; `reveal` shows the values of Secrets, as `secret` does."""
+        ...
+
     async def owners(self, target: Target) -> Sequence[Target]:
         """The chain of its owners, the direct owner first; the node of a pod does not count."""
         ...

@@ -177,7 +177,7 @@ class ForegroundRuns:
 
     async def _live(self, context: EnvironmentContext, record: EnvironmentRecord, place: str, name: str) -> Run:
         holder, application = self._records.application_host(context.environment, place)
-        if name != "restart-containers":
+        if name.startswith("recreate-"):
             refuse_failed_version(context.store, context.name, holder, application)
         await context.observe()
         refuse_foreign_machines(context)

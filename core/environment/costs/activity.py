@@ -33,6 +33,7 @@ _STOPPING: Mapping[Phase, str] = {
     Phase.RECREATE_POD: "{} was recreated",
     Phase.RECREATE_CONTAINERS: "{} was recreated",
     Phase.RESTART_CONTAINERS: "{} restarted",
+    Phase.STOP_CONTAINERS: "{} was stopped",
 }
 
 
@@ -41,7 +42,7 @@ class Activity:
     """A change in words that follow "while"; with `stops`, it is known to stop what visitors use.
 
     It concerns a `component`, or all if that is empty, and there one `application` or all. Only one that `mends`
-    may bring back a port that did not answer before.
+    may bring back a port that did not answer before. One that `ends` it leaves its ports without an answer on purpose.
     """
 
     text: str
@@ -49,6 +50,7 @@ class Activity:
     application: str = ""
     stops: bool = True
     mends: bool = True
+    ends: bool = False
     began: float = 0.0
     ended: float = math.inf
 
@@ -58,6 +60,8 @@ def activity_of(step: Step, changes: Iterable[Change]) -> Activity:
     drains = step.phase is Phase.NODE_UPDATE and not any("pods stay" in (each.before, each.after) for each in changes)
     words = _STOPPING.get(Phase.DRAIN if drains else step.phase)
     text = words.format(step.target) if words else f'{step.target} was at "{step.phase.title}"'
+    if step.phase is Phase.STOP_CONTAINERS:
+        return Activity(text, step.component, "" if step.target == step.component else step.target, ends=True)
     application = step.id.split("/")[-2] if step.phase is Phase.CONTAINER else ""
     return Activity(text, step.component, application, bool(words) or Trait.RESTARTS in step.phase.traits)
 

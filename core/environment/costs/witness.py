@@ -219,6 +219,9 @@ class Visitors:
         if self._is_restore and way.route.component in self._left:
             # The snapshot has another state of the application than the document, or none.
             return Awaited(awaiting.OTHER_SECONDS)
+        if any(activity.ends for activity in self._sampler.activities):
+            # Other applications may need the stopped one, so they owe no answer either.
+            return Awaited(0.0)
         if way.machine in served or (served and not remaining):
             return Awaited(awaiting.OWED_SECONDS, owed=True, from_here=way in self._sampler.from_here)
         changed = {activity.component for activity in self._sampler.activities if activity.mends}

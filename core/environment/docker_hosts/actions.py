@@ -1,4 +1,4 @@
-"""Actions on the containers of a Docker host: restart, recreate, logs, usage."""
+"""Actions on the containers of a Docker host: stop, start, restart, recreate, logs, usage, description."""
 
 from __future__ import annotations
 
@@ -13,7 +13,14 @@ from core.kube.logs.lines import LogItem
 from core.model.schema.container import Application
 from core.support.errors import NotFound, Refusal, Trouble
 from core.support.spelling import name_advice
-from core.workloads.docker.actions import container_usage, recreate_containers, restart_containers
+from core.workloads.docker.actions import (
+    container_usage,
+    describe_containers,
+    recreate_containers,
+    restart_containers,
+    start_containers,
+    stop_containers,
+)
 from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.logs import host_log
 
@@ -22,6 +29,8 @@ HostAction = Callable[[DockerHostContext, Sequence[Application], Report], Awaita
 HOST_ACTIONS: dict[str, HostAction] = {
     "restart-containers": restart_containers,
     "recreate-containers": recreate_containers,
+    "stop-containers": stop_containers,
+    "start-containers": start_containers,
 }
 
 
@@ -52,6 +61,12 @@ async def usage_of_host(context: EnvironmentContext, host: str, application: str
     """The resource usage of one application of a host, or of all."""
     docker = await running_host(context, host)
     return await container_usage(docker, _select_applications(docker, application))
+
+
+async def description_of_host(context: EnvironmentContext, host: str, application: str) -> str:
+    """The description of one application's container, or of all."""
+    docker = await running_host(context, host)
+    return await describe_containers(docker, _select_applications(docker, application))
 
 
 async def running_host(context: EnvironmentContext, host: str) -> DockerHostContext:

@@ -208,4 +208,5 @@ def _instance_status(node: Node, container: Container, restarts: int) -> Instanc
         restarts=restarts,
         age_seconds=container.age_seconds,
         containers=(container.name,),
+        image=container.image,
     )

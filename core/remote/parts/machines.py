@@ -101,6 +101,11 @@ class ServerApplications:
         path = path_of(environment, "components", component, "usage")
         return await self._client.get(path, list[UsageStatus], application=application)
 
+    async def describe(self, environment: str, place: str) -> str:
+        component, _, application = place.partition("/")
+        path = path_of(environment, "components", component, "description")
+        return (await self._client.get(path, dict[str, str], application=application))["text"]
+
     async def passwords(self, environment: str, place: str) -> Mapping[str, str]:
         component, _, application = place.partition("/")
         path = path_of(environment, "components", component, "passwords")

@@ -30,6 +30,7 @@ class AllApplications:
         self.logs = router.stream(local.logs, remote.logs)
         self.host_logs = router.stream(local.host_logs, remote.host_logs)
         self.usage = router.call(local.usage, remote.usage)
+        self.describe = router.call(local.describe, remote.describe)
         self.passwords = router.call(local.passwords, remote.passwords)
         self.job_runs = router.call(local.job_runs, remote.job_runs)
         self.job_log = router.call(local.job_log, remote.job_log)

@@ -46,6 +46,11 @@ class Kubeconfig:
     text: str
 
 
+@dataclass(frozen=True, slots=True)
+class Description:
+    text: str
+
+
 class Pod(Body):
     namespace: DnsLabel
     name: DnsName
@@ -99,6 +104,12 @@ async def follow_host_logs(
 async def get_usage(request: Viewer, component: Name, application: _Application = "") -> list[UsageStatus]:
     """The resource usage of a Docker host's containers."""
     return await request.backend.applications.usage(request.name, f"{component}/{application}")
+
+
+@router.get("/components/{component}/description")
+async def describe_containers(request: Viewer, component: Name, application: _Application = "") -> Description:
+    """The description of a Docker host's containers, without secrets."""
+    return Description(await request.backend.applications.describe(request.name, f"{component}/{application}"))
 
 
 @router.get("/components/{component}/passwords")

@@ -61,6 +61,23 @@ async def test_a_restart_keeps_the_container_and_is_noted_in_followed_logs(lab: 
     assert after["one"][1] != before["one"][1]
 
 
+async def test_a_container_is_stopped_until_it_is_started_or_deployed(lab: Applications) -> None:
+    before, places = {name: await run_of(lab, name) for name in ("one", "two")}, await lab.places("box")
+    outcome = await lab.act("box/one", "stop-containers")
+    assert outcome.good, outcome.message
+    box = await lab.component("box")
+    assert {(each.name, each.status) for each in box.instances} == {("one", "exited"), ("two", "running")}
+    assert not is_ready(box)
+    assert "exited; ended with" in await lab.backend.applications.describe("lab", "box/one")
+    assert (await lab.act("box", "start-containers")).good
+    assert ((await run_of(lab, "one"))[0], await run_of(lab, "two")) == (before["one"][0], before["two"])
+    assert (await lab.plan(), await lab.places("box")) == ([], places)
+    assert (await asyncio.to_thread(opened, await lab.endpoint("box", "public")))[0] == 200
+    assert (await lab.act("box", "stop-containers")).good
+    assert (await lab.deploy()).good
+    assert is_ready(await lab.component("box"))
+
+
 async def test_recreated_containers_keep_ports_and_addresses(lab: Applications) -> None:
     before = {name: (await run_of(lab, name))[0] for name in ("one", "two")}
     places = await lab.places("box")
@@ -100,6 +117,15 @@ async def test_a_missing_container_is_not_restarted_but_deployed(lab: Applicatio
     assert "no container found for two" in outcome.message
     assert (await lab.deploy()).good
     assert (await lab.act("box", "restart-containers")).good
+
+
+async def test_a_description_shows_no_secret(lab: Applications) -> None:
+    variables = {"MODE": "fast", "X": {"kind": "generated"}, "URL": "db://$(X)", "API_TOKEN": "written-canary"}
+    assert (await lab.deploy(document(host(application("one", env=variables))))).good
+    (generated,) = (await lab.backend.applications.passwords("lab", "box")).values()
+    text = await lab.backend.applications.describe("lab", "box")
+    assert all(part in text for part in ("nginx:1.29", "running since", "MODE=fast", "URL=[hidden]"))
+    assert not any(secret in text for secret in (generated, "written-canary"))
 
 
 async def test_a_host_without_applications_has_nothing_to_restart(lab: Applications) -> None:

@@ -108,7 +108,7 @@ def test_every_kind_of_the_document_has_its_module_and_its_sample() -> None:
 
 def test_every_action_that_runs_a_deployment_is_tried() -> None:
     """A roll-back needs an earlier version; applications/test_roll_backs.py shows what it leaves alone."""
-    restarting = {"recreate-pod", "restart-containers", "recreate-containers"}
+    restarting = {"recreate-pod", "restart-containers", "recreate-containers", "stop-containers", "start-containers"}
     assert {words[2] for words in COMMANDS if words[0] == "action"} == set(COMPONENT_ACTIONS) - restarting - {
         *ROLLBACKS
     }

@@ -13,6 +13,7 @@ from typing import Any
 
 import pytest
 
+from core.api.backend import ConsoleApi
 from core.api.live.writing import Manifests
 from core.api.local.manifests import parse_manifests
 from core.api.objects import Kind, Target
@@ -49,7 +50,7 @@ async def state(cluster: Cluster, target: Target) -> Object:
     return fields | {"labels": metadata.get("labels", {}), "annotations": notes}
 
 
-async def act(backend: Backend, name: str, *targets: Target, **arguments: Any) -> str:
+async def act(backend: ConsoleApi, name: str, *targets: Target, **arguments: Any) -> str:
     """Perform an operation; returns the id of its undo."""
     *_, finished = [update async for update in backend.live.perform(name, targets, arguments)]
     assert isinstance(finished, Finished)
@@ -102,7 +103,7 @@ def manifests(text: str) -> Manifests:
     return Manifests(ALPHA, "default", parse_manifests([("a.yaml", text.encode())]))
 
 
-async def apply(backend: Backend, text: str) -> Finished:
+async def apply(backend: ConsoleApi, text: str) -> Finished:
     return await backend.apply.perform(manifests(text), (await backend.apply.preview(manifests(text))).state)
 
 

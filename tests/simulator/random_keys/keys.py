@@ -18,6 +18,9 @@ _KINDS = (
     *("pods", "pods all", "pods @all", "deployments", "nodes", "services", "events", "secrets", "namespaces"),
     *("cronjobs", "jobs", "pv", "workloads", "users", "find web", "compare default kube-system", "nonsense"),
 )
+_CHANGED = ("deployments all", "services all", "configmaps all", "nodes")
+_CHANGES = (("plus",), ("C", "y"), ("number_sign", *"tier=web", "enter"), ("delete", "tab", "enter"))
+_UNDOS = (("ctrl+u", "y"), ("ctrl+u", "y"), ("J", "u", "y"))
 _WORDS = ("lab", "web", "2", "0", "[red]", "(", "a|b", "cpu>1", "日本", "ж")
 _PAUSES = (0, 0, 0, 0.002, 0.01, 0.05, 0.2)
 
@@ -41,6 +44,8 @@ def draw_keys(random: Random, offered: Sequence[Action]) -> list[str]:
         (3, ["colon", *random.choice(list(COMMANDS)), "enter"]),
         (3, ["ctrl+p", *action.id, "enter", *answer]),
         (3, ["escape"] * 3),
+        (2, ["colon", *random.choice(_CHANGED), "enter", *random.choice(_CHANGES), *random.choice(_UNDOS)]),
+        (2, [*random.choice(_UNDOS)]),
         (2, ["slash", *random.choice(_WORDS), "enter"]),
     ]
     return random.choices([keys for _, keys in weighted], [weight for weight, _ in weighted])[0]

@@ -15,6 +15,7 @@ from textual.worker import Worker, get_current_worker
 
 from core.api.backend import ConsoleApi
 from core.api.objects import Target
+from tests.simulator.random_keys.undoing import UndoObserver
 from tests.tui.driving import text_of
 from tui.app import GondolierApp
 from tui.dialogs.questions import UNCONFIRMED
@@ -64,6 +65,7 @@ class ObservedApp(GondolierApp):
         _call_before(backend.runs, "deploy", lambda name, *_: self._check_deployment(name))
         for action in ("destroy", "abandon"):
             _call_before(backend.runs, action, lambda name, action=action: self._check_asked(action, [name]))
+        UndoObserver(backend, self.faults, self.counts)
         return backend
 
     def _check_error(self, error: Exception) -> None:

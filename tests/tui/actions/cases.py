@@ -39,8 +39,10 @@ from tests.tui.actions.places import (
     row,
     running,
     smallest,
+    stopped,
     unchanged,
 )
+from tui.actions.variables import VariablesScreen
 from tui.dialogs.ask import AskScreen
 from tui.dialogs.choose import ChooseScreen
 from tui.dialogs.confirm import ConfirmScreen
@@ -149,6 +151,10 @@ DECLARED = (
          Refused("docker has no applications", HOST, empty)),
     Case("recreate-containers", HOST, ConfirmScreen, _act("docker", "recreate-containers"), YES,
          Refused("docker has no applications", HOST, empty)),
+    Case("stop-containers", HOST, ConfirmScreen, _act("docker", "stop-containers"), YES,
+         Refused("docker has no applications", HOST, empty)),
+    Case("start-containers", HOST, ConfirmScreen, _act("docker", "start-containers"), YES,
+         Refused("docker is running already", HOST), stopped),
     Case("rollback", POD, ConfirmScreen, _act("web", "rollback"), YES,
          Refused("has not been deployed yet: deploy it first", POD, never_deployed)),
     Case("rollback-keeping-data", HOST, ConfirmScreen, _act("docker", "rollback-keeping-data"), YES,
@@ -171,6 +177,8 @@ INTERACTIVE = (
          Refused("has not been deployed yet", POD, never_deployed)),
     Case("run", POD, AskScreen, ("run", "lab", "web", "sh"), ("enter",),
          Refused("has not been deployed yet", POD, never_deployed)),
+    Case("describe-containers", HOST, TextScreen, ("describe", "lab", "docker"), (),
+         Refused("has no applications", HOST, empty)),
     Case("stats", HOST, TextScreen, ("usage", "lab", "docker"), (), Refused("has no applications", HOST, empty)),
     Case("container-shell", CONTAINER, MainScreen, ("container_shell", "lab", "docker/cache-1"), (),
          Refused("has not been deployed yet", CONTAINER, never_deployed)),
@@ -230,6 +238,7 @@ LIVE = (
     Case("debug-node", NODE, AskScreen, ("debug", "Node kube-2", "busybox:1.37", "general", "default"), ("enter",),
          Refused(_READ_ONLY, NODE, read_only)),
     Case("forward", WEB, AskScreen, ("forward", _WEB, 80, 0), (*"80", "enter"), _no_right(WEB)),
+    Case("variables", REPLICA, VariablesScreen, ("variables", _REPLICA), (), _no_right(REPLICA)),
     Case("show-node", REPLICA, MainScreen, ("listing", "nodes"), (), Refused("waiting is not scheduled", _WAITING)),
     Case("show-owner", REPLICA, MainScreen, ("owners", _REPLICA), (), Refused("alone has no owner", _ALONE)),
     Case("used-by", REPLICA, MainScreen, ("used_by", _REPLICA), (), Refused(_TWO, _NODES)),

@@ -200,6 +200,12 @@ def empty(fake: FakeBackend) -> None:
     _put(fake, replace(_host(), replicas=0, ready_replicas=0, instances=()))
 
 
+def stopped(fake: FakeBackend) -> None:
+    """Stop the containers of the Docker host."""
+    instances = tuple(replace(each, status="exited", ready=False) for each in _host().instances)
+    _put(fake, replace(_host(), ready_replicas=0, instances=instances))
+
+
 def read_only(fake: FakeBackend) -> None:
     """Make the lab read-only."""
     fake.live.read_only_list = {"lab"}

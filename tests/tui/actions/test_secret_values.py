@@ -7,10 +7,14 @@ from pathlib import Path
 
 import pytest
 
+from core.api.objects import ClusterRef, Target
+from core.kube.tables.kinds import POD
+from core.support.errors import Refusal
 from tests.tui.actions.places import add_all_subjects
 from tests.tui.conftest import Open
 from tests.tui.driving import Driven, burst, text_of
 from tests.tui.fakes.backend import FakeBackend
+from tui.actions.variables import VariablesScreen
 from tui.dialogs.text import TextScreen
 from tui.dialogs.value import describe_value
 from tui.widgets.notice_line import NoticeLine
@@ -70,3 +74,17 @@ def test_a_newline_at_the_end_is_mentioned() -> None:
         "8 bytes, ends with a newline",
         "binary, 2 bytes",
     ]
+
+
+async def test_a_pods_secret_variables_are_shown_only_on_request(console: Open, fake: FakeBackend) -> None:
+    async with console() as driven:
+        page = VariablesScreen(driven.app.shared, Target(ClusterRef("lab", "alpha"), POD, "web", "default"))
+        await driven.app.push_screen(page)
+        for shown in ("[hidden]", "hunter2"):
+            await driven.until(lambda shown=shown: shown in page.text)  # type: ignore[misc]
+            await driven.press("x")
+        await driven.until(lambda: "[hidden]" in page.text)
+        fake.live.failures["reveal"] = Refusal("a guardrail refuses this")
+        await driven.press("x")
+        await driven.until(lambda: "guardrail" in page.query_one(NoticeLine).text)
+        assert "[hidden]" in page.text

@@ -136,6 +136,10 @@ class FakeBackend:
         self._call("usage", environment, place)
         return [UsageStatus(place, "cache", 0.25, 64 << 20, 256 << 20, 2048, 4096, 3)]
 
+    async def describe(self, environment: str, place: str) -> str:
+        self._call("describe", environment, place)
+        return "cache:\n  Image:           redis:8\n"
+
     async def passwords(self, environment: str, place: str) -> dict[str, str]:
         self._call("passwords", environment, place)
         return {"site/PASSWORD": "sesame"}

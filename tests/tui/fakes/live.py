@@ -158,6 +158,10 @@ class FakeLive:
         self._call("secret", target)
         return self.values
 
+    async def variables(self, target: Target, *, reveal: bool = False) -> str:
+        self._call("reveal" if reveal else "variables", target)
+        return f"site:\n  PASSWORD={'hunter2' if reveal else '[hidden]'}\n"
+
     async def owners(self, target: Target) -> Sequence[Target]:
         self._call("owners", target)
         return self.related

@@ -176,7 +176,7 @@ async def test_the_keymap_moves_between_tables_and_changes_nothing(console: Open
         assert "ctrl+d Delete" in driven.keys
         await driven.press("ctrl+w", "ctrl+z")
         assert (objects_tab(driven).lines.table.wide, row_names(driven)) == (True, ["queue-7d9c5b-m4rtl"])
-        await driven.press("ctrl+z", "N")
+        await driven.press("ctrl+z", "N", "N")
         assert row_names(driven) == sorted(row_names(driven), reverse=True)
         await command(driven, "deployments")
         for key, resource in (
@@ -186,7 +186,8 @@ async def test_the_keymap_moves_between_tables_and_changes_nothing(console: Open
         ):
             await driven.press(key)
             await shows(driven, resource)
-        await driven.press("w")
+        await driven.until(lambda: len(row_names(driven)) > 1)
+        await driven.press("end", "w")
         await shows(driven, "pods", "kube-system")
         await driven.press("ctrl+r", "escape", "escape", "escape", "q")
         assert objects_tab(driven).lines.has_focus

@@ -33,7 +33,7 @@ async def test_a_change_is_reported_on_any_screen_and_to_the_terminal(
     async with console() as driven:
         await driven.until(lambda: NAME in driven.content)
         watched = kubeconfig.live.listings["pods"] = listing("Pod", [before])
-        await driven.press("m")
+        await driven.press("end", "m")
         await driven.until(lambda: "1 watched" in screen_text(driven.app))
         await command(driven, "deployments")
         await driven.press("d")
@@ -101,7 +101,7 @@ async def test_a_change_before_the_watch_begins_is_reported_and_own_columns_are_
     async with console(settings='views.pods.columns = [{ title = "QOS", path = ".status.qosClass" }]') as driven:
         await driven.until(lambda: NAME in driven.content)
         kubeconfig.live.listings["pods"] = listing("Pod", [pod(NAME, namespace="kube-system", cluster=PROD, version=2)])
-        await driven.press("m")
+        await driven.press("end", "m")
         await driven.until(lambda: driven.notice.endswith(f"{NAME} in @prod: changed"))
         query = last_query(kubeconfig)
         assert (query.fields, [column.title for column in query.columns]) == (f"metadata.name={NAME}", ["QOS"])

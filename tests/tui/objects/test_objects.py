@@ -185,7 +185,8 @@ async def test_faults_wide_columns_and_sort_order_can_be_switched(console: Open)
         await driven.until(lambda: row_names(driven) == ["queue-7d9c5b-m4rtl"])
         await driven.press("exclamation_mark", "z", "w")
         await driven.until(lambda: "%CPU/L" in driven.content)
-        await driven.press("greater_than_sign", "I")
+        assert [name.startswith("coredns") for name in row_names(driven)] == [False, False, False, True], "by namespace"
+        await driven.press("I")
         await driven.until(lambda: "NAMESPACE↓" in driven.content)
         assert row_names(driven)[0].startswith("coredns")
 
@@ -213,7 +214,7 @@ async def test_marks_are_counted_and_escape_removes_them(console: Open) -> None:
 async def test_names_can_be_copied_and_the_table_saved(console: Open) -> None:
     async with console() as driven:
         await open_objects(driven, "lab", "alpha")
-        await driven.press("home", "c")
+        await driven.press("end", "c")
         await driven.until(lambda: driven.notice == f"{UNCONFIRMED}: coredns-5d78c9869d-abcde")
         assert driven.app.clipboard == "coredns-5d78c9869d-abcde"
         await driven.press("S")
@@ -253,8 +254,8 @@ async def test_enter_opens_a_deployment_and_escape_returns(console: Open, fake: 
 async def test_enter_on_a_pod_opens_its_containers_and_then_the_log_of_one(console: Open, fake: FakeBackend) -> None:
     async with console() as driven:
         await open_objects(driven, "lab", "alpha")
-        name = row_names(driven)[0]
-        await driven.press("enter")
+        name = row_names(driven)[-1]
+        await driven.press("end", "enter")
         await driven.until(lambda: row_names(driven) == ["site"])
         assert last_query(fake).fields == f"metadata.name={name}"
         await driven.press("enter")

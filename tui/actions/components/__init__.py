@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from core.actions.declared import SCALING_OF
-from tui.actions.components.applications import container_shell, passwords, stats
+from tui.actions.components.applications import container_shell, describe, passwords, stats
 from tui.actions.components.clusters import set_control_planes, upgrade
 from tui.actions.components.counts import set_count
 from tui.actions.components.jobs import jobs, run_command
@@ -22,6 +22,7 @@ COMPONENT_FLOWS: Mapping[str, Action] = {
     "jobs": jobs,
     "run": run_command,
     "stats": stats,
+    "describe-containers": describe,
     "container-shell": container_shell,
 }
 """The functions of these actions, by id."""

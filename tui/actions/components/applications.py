@@ -1,8 +1,9 @@
-"""The generated passwords of applications, and the stats and shells of a Docker host's containers."""
+"""The generated passwords of applications, and the descriptions, stats and shells of a Docker host's containers."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 
 from core.api.status import UsageStatus
 from core.support.quantities import cpu_text, memory_text
@@ -45,6 +46,13 @@ async def stats(screen: MainView, offer: Offer) -> None:
             offer.selection.environment.environment
         )
     )
+
+
+async def describe(screen: MainView, offer: Offer) -> None:
+    """Describe the containers, like `docker inspect`."""
+    environment, place = offer.selection.environment.environment, offer.selection.place
+    read = partial(screen.shared.backend().applications.describe, environment, place)
+    screen.app.push_screen(TextScreen(screen.shared, f"containers of {place}", read, "describe").at(environment))
 
 
 async def container_shell(screen: MainView, offer: Offer) -> None:

@@ -164,6 +164,7 @@ def _instance_facts(instance: InstanceStatus, *, is_pod: bool) -> Facts:
         ("status", instance.status),
         ("node" if is_pod else "machine", instance.node),
         ("containers", ", ".join(instance.containers) if is_pod else ""),
+        ("image", instance.image),
         ("restarts", restarts_text([instance])),
         ("age", age(instance.age_seconds)),
     ]
