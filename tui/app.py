@@ -258,7 +258,7 @@ class GondolierApp(CopyingApp, inherit_bindings=False):
 
     def action_help(self) -> None:
         """Show the keys of the focused widget and, on the main screen, the actions for the selection."""
-        from tui.main.help import basic_rows, offer_rows, other_action_rows
+        from tui.main.help import basic_rows, offer_rows, other_action_rows, refusal_rows
         from tui.main.help_screen import HelpScreen, sections_of
 
         actions, keys = self.main.actions, self.shared.keys
@@ -266,8 +266,9 @@ class GondolierApp(CopyingApp, inherit_bindings=False):
         if self.screen is self.main:
             selection = f"On {self.main.selection_title}", offer_rows(actions.offers, keys)
             others = "On other lines", other_action_rows(actions.offers, keys)
+            refused = "Not available now", refusal_rows(actions.offers, keys)
             own = "Your commands", actions.command_rows
-            sections = [("Getting around", basic_rows(keys)), selection, own, *sections, others]
+            sections = [("Getting around", basic_rows(keys)), selection, own, *sections, refused, others]
         self.push_screen(HelpScreen(self.shared, sections))
 
     def action_command_palette(self) -> None:

@@ -69,6 +69,16 @@ class HoldableScreen(Screen[None], inherit_bindings=False):
     holds_frames = False
     """While this is set, widgets are laid out but not painted."""
 
+    def replace_focus(self, leaving: Widget) -> None:
+        """Move the focus from a widget that is hidden or removed; Textual takes any neighbour, or none."""
+        super()._reset_focus(leaving)
+
+    def _reset_focus(self, widget: Widget, avoiding: list[Widget] | None = None) -> None:
+        if self.focused is widget and self.app.is_running and self.display:
+            self.replace_focus(widget)
+        else:
+            super()._reset_focus(widget, avoiding)
+
     def release_frames(self) -> None:
         """Lay out and paint what has changed meanwhile, now and as one frame."""
         if self.holds_frames:

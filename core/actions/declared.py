@@ -168,7 +168,7 @@ DECLARED: tuple[Action, ...] = (
     Action("scale-workers-down", "Remove a worker", _WORKERS, "destroys", _require_fewer_workers, "-"),
     Action("scale-gateways-up", "Add a gateway", _GATEWAYS, "changes", _require_more_gateways, "+"),
     Action("scale-gateways-down", "Remove a gateway", _GATEWAYS, "destroys", _require_fewer_gateways, "-"),
-    Action("remove-node", "Remove this node", _MACHINE, "destroys", _require_removable, "_"),
+    Action("remove-node", "Remove this node", _MACHINE, "destroys", _require_removable, "-"),
     Action("replace-node", "Replace its machine", _MACHINE, "destroys", _require_deployed, "R"),
     Action(UPDATE_SYSTEM, "Update the operating system", _MACHINES, "changes", _require_deployed),
     Action(REBOOT, "Reboot", _MACHINES, "changes", _require_deployed),

@@ -23,7 +23,7 @@ from textual.app import App
 from textual.events import Key
 
 from core.api.status import NodeStatus
-from core.api.tables import TableChanged
+from core.api.tables import LiveRow, TableChanged
 from tests.benchmarks.calibration import calibrate
 from tests.tui.driving import Driven, settled
 from tests.tui.fakes.backend import FakeBackend
@@ -122,6 +122,13 @@ async def keys(driven: Driven, paints: Paints, key: str, count: int) -> list[Too
     return timings
 
 
+def _scattered(number: int) -> LiveRow:
+    """A pod whose address and restarts are in another order than its name."""
+    place = number * 7919 % PODS
+    address = f"10.1.{place // 250}.{place % 250}"
+    return pod(f"web-{number:05}", node=f"kube-{number % 1000}", restarts=place % 5, address=address)
+
+
 def crowded() -> FakeBackend:
     """An environment of a thousand machines, and ten thousand pods in its cluster."""
     fake = landscape()
@@ -129,7 +136,7 @@ def crowded() -> FakeBackend:
     cluster = replace(alpha(), workers=MACHINES, workers_max=MACHINES, nodes=nodes)
     fake.statuses = {"lab": replace(lab(), components=(cluster, *lab().components[1:]))}
     fake.live.listings = listings()
-    fake.live.listings["pods"] = listing("Pod", [pod(f"web-{n:05}", node=f"kube-{n % 1000}") for n in range(PODS)])
+    fake.live.listings["pods"] = listing("Pod", [_scattered(n) for n in range(PODS)])
     return fake
 
 
@@ -171,7 +178,8 @@ async def pods(driven: Driven, paints: Paints, lateness: Lateness) -> None:
     await driven.press("home")
     print_timings("table: key to paint", await keys(driven, paints, "down", 60), 50)
     print_timings("table: page down to paint", await keys(driven, paints, "pagedown", 20), 50)
-    print_timings("table: sort by the next column", await keys(driven, paints, "greater_than_sign", 8), 50)
+    columns = len(tab(driven).lines.table.shown_columns)
+    print_timings("table: sort by the next column", await keys(driven, paints, "greater_than_sign", columns), 50)
     await driven.press("slash")
     print_timings("table: letter of a filter to paint", [*await letters(driven, paints, "web-0009")], 50)
     await driven.press("escape")

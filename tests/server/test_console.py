@@ -54,6 +54,16 @@ async def test_a_backup_is_downloaded_and_a_restore_approved_by_a_second_person(
     assert not [path for path in files if PASSPHRASE.encode() in path.read_bytes()]
 
 
+async def test_the_plan_of_an_upgrade_leaves_no_draft_on_the_server(server: Server) -> None:
+    async with console_of(server.user("grace", "change")) as guide:
+        await guide.act("upgrade", "U")
+        await after(guide, "next minor version", "end", "enter")
+        await after(guide, "→ 1.37", "escape")
+        await guide.act("deploy", "D")
+        await guide.see("the question", "Nothing to do", "y Deploy")
+        assert (await guide.app.main.shared.backend().documents.state("lab")).draft is None
+
+
 async def test_an_administrator_moves_an_environment_and_creates_a_token(empty: Server, tmp_path: Path) -> None:
     (file := tmp_path / "lab.yaml").write_text(document())
     (root := empty.user("root")).run("apply", "--local", str(file))

@@ -128,7 +128,7 @@ async def scaled(guide: Guide) -> None:
     """Add a worker."""
     await guide.select("lab", "alpha", "workers")
     await guide.act("scale-workers-up", "plus")
-    await guide.see("A worker is added", "gondolier action lab/alpha scale-workers-up")
+    await guide.see("A worker is added", "gondolier action lab/alpha scale-workers-up", "y Add a worker")
     await guide.press("y")
     await guide.see("It joins the cluster", "workers 3/3", "succeeded")
     await guide.press("escape")

@@ -91,6 +91,7 @@ def test_no_other_class_uses_or_overrides_a_private_member_of_textual() -> None:
             "HoldableScreen._compositor_refresh",
             "HoldableScreen._dirty_widgets",
             "HoldableScreen._on_timer_update",
+            "HoldableScreen._reset_focus",
             "InputParser._timeout_time",
             "TerminalDriver._auto_restart",
             "TerminalDriver._file",

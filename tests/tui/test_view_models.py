@@ -142,10 +142,10 @@ def test_displayed_command_lines_exist(name: str) -> None:
         assert not arguments or (arguments[0] == "gondolier" and arguments[1] in command_line.commands), offer.command
 
 
-def test_unavailable_actions_are_in_parentheses_on_the_key_line() -> None:
+def test_unavailable_actions_are_not_on_the_key_line() -> None:
     hints = key_hints(offers(line_named("alpha", Branch(lab(workers=5), live=True))))
     content = "".join(plain(hint_spans(hint)) for hint in key_rows(hints, 260)[0])
-    assert " (+) Add a worker " in content
+    assert "Add a worker" not in content
     assert " - Remove a worker " in content
 
 
@@ -154,7 +154,6 @@ def test_a_narrow_key_line_keeps_help_and_quit() -> None:
     visible_hints = key_rows(hints, 60)[0]
     assert sum(hint.width for hint in visible_hints) <= 60
     assert [hint.key for hint in visible_hints[-2:]] == ["?", "q"]
-    assert all(hint.refusal is None for hint in visible_hints)
 
 
 @pytest.mark.parametrize("name", ["lab", "alpha", "kube-2"])

@@ -7,15 +7,16 @@ from collections.abc import Sequence
 
 from core.api.backend import ConsoleApi
 from core.api.home.runs import PlanStep
+from core.api.live.selectors import OPERATORS, Requirement, selects
 from core.api.objects import ClusterRef
 from core.api.tables import LiveRow, TableQuery
 from core.progress.plan_summary import listed, removed_machines
 from core.support.errors import Trouble
 from tui.state.console_actions import Offer
-from tui.widgets.background_work import show_wait
 from tui.widgets.text import Tone
 
-_SHRINKING = frozenset({"scale-workers-down", "scale-gateways-down"})
+Sentences = list[tuple[str, Tone]]
+
 _DRAINING = frozenset({"remove-node", "replace-node", "reboot", "update-system"})
 _MEMBER = "etcd member "
 
@@ -23,40 +24,35 @@ _LISTING_SECONDS = 3
 """The time limit for listing pods. A cluster that does not answer must not delay the dialog that repairs it."""
 
 
-async def describe_affected(backend: ConsoleApi, offer: Offer) -> list[tuple[str, Tone]]:
-    """Sentences about the machine that an action drains and about its pods; none for other actions."""
+async def describe_affected(backend: ConsoleApi, offer: Offer, steps: Sequence[PlanStep] = ()) -> Sentences:
+    """Sentences about the machines that an action drains and about their pods; none for other actions.
+
+    Only the plan's `steps` say which machine a scaling removes, because workers with data are spared.
+    """
     selected, name = offer.selection, offer.action.id
-    if name == "drain" and len(selected.objects) == 1:
-        return [await _describe_pods(backend, selected.objects[0].cluster, selected.objects[0].name)]
+    if name == "drain":
+        return await _describe_drain(backend, offer)
     if selected.component is None or selected.component.kind != "KubernetesCluster":
         return []
     cluster = ClusterRef(selected.environment.environment, selected.component.name)
-    if name in _SHRINKING:
-        return await _describe_leaving(backend, offer, cluster)
-    return [await _describe_pods(backend, cluster, selected.part)] if name in _DRAINING and selected.part else []
+    drained = [selected.part] if name in _DRAINING and selected.part else removed_machines(steps)
+    sentences = [sentence for node in drained for sentence in await _describe_pods(backend, cluster, node)]
+    return [*sentences, *_describe_voters(offer, steps)]
 
 
-async def _describe_leaving(backend: ConsoleApi, offer: Offer, cluster: ClusterRef) -> list[tuple[str, Tone]]:
-    """Sentences about the machine that scaling down removes.
-
-    Only the plan knows which one it is, because workers with data are spared.
-    """
-    show_wait(f"{offer.target}: finding out which machine would be removed")
-    try:
-        steps = await backend.runs.action_steps(cluster.environment, offer.selection.place, offer.action.id, None)
-    except Trouble as trouble:
-        return [(f"Which machine is removed is unknown: {trouble}", "warn")]
-    sentences: list[tuple[str, Tone]] = []
-    for machine in removed_machines(steps):
-        sentences += [
-            (f"{machine} will be drained and removed.", "warn"),
-            await _describe_pods(backend, cluster, machine),
-        ]
-    sentences += _describe_voters(offer, steps)
-    return [*sentences, *((advice, "warn") for step in steps for advice in step.advice)]
+async def _describe_drain(backend: ConsoleApi, offer: Offer) -> Sentences:
+    targets = offer.selection.objects
+    places = {(target.cluster.cluster, target.name) for target in targets}
+    parts = offer.selection.environment.components
+    impacts = [node.impact for part in parts for node in part.nodes if (part.name, node.name) in places]
+    names = listed([name for impact in impacts if impact for name in impact.stopping])
+    sentences: Sentences = [(f"Stays down, because no other node can run it: {names}.", "warn")] if names else []
+    if len(targets) == 1:
+        sentences += await _describe_pods(backend, targets[0].cluster, targets[0].name)
+    return sentences
 
 
-def _describe_voters(offer: Offer, steps: Sequence[PlanStep]) -> list[tuple[str, Tone]]:
+def _describe_voters(offer: Offer, steps: Sequence[PlanStep]) -> Sentences:
     """Sentences about the change of etcd's voters; with fewer voters, fewer machines may fail."""
     members = offer.selection.component.etcd.members if offer.selection.component else ()
     changes = [change for step in steps for change in step.changes if change.subject.startswith(_MEMBER)]
@@ -72,21 +68,50 @@ def _describe_voters(offer: Offer, steps: Sequence[PlanStep]) -> list[tuple[str,
     return [(text, "warn" if len(after) < len(before) else "text")]
 
 
-async def _describe_pods(backend: ConsoleApi, cluster: ClusterRef, node: str) -> tuple[str, Tone]:
+async def _describe_pods(backend: ConsoleApi, cluster: ClusterRef, node: str) -> Sentences:
     try:
         async with asyncio.timeout(_LISTING_SECONDS):
-            pods = await _pods_on(backend, cluster, node)
+            pods = await _rows(backend, TableQuery((cluster,), "pods", fields=f"spec.nodeName={node}"))
     except (Trouble, TimeoutError) as error:
-        return f"The pods on {node} are unknown: {str(error) or 'the cluster does not answer'}", "warn"
+        return [(f"The pods on {node} are unknown: {str(error) or 'the cluster does not answer'}", "warn")]
     ordered = sorted(pods, key=lambda pod: (pod.namespace == "kube-system", pod.name))
-    return f"Pods on {node}: {listed([pod.name for pod in ordered]) or 'none'}.", "text"
+    names = listed([pod.name for pod in ordered]) or "none"
+    return [(f"Pods on {node}: {names}.", "text"), *await _describe_budgets(backend, cluster, pods)]
 
 
-async def _pods_on(backend: ConsoleApi, cluster: ClusterRef, node: str) -> Sequence[LiveRow]:
-    async with backend.tables.listing(TableQuery((cluster,), "pods", fields=f"spec.nodeName={node}")) as listing:
+async def _describe_budgets(backend: ConsoleApi, cluster: ClusterRef, pods: Sequence[LiveRow]) -> Sentences:
+    """A warning about the budgets that would hold up the drain of these pods."""
+    query = TableQuery((cluster,), "poddisruptionbudgets", tuple({pod.namespace: None for pod in pods}))
+    try:
+        async with asyncio.timeout(_LISTING_SECONDS):
+            budgets = await _rows(backend, query) if pods else ()
+            texts = [await backend.live.yaml(budget.target) for budget in budgets]
+    except (Trouble, TimeoutError) as error:
+        return [(f"Their disruption budgets are unknown: {str(error) or 'the cluster does not answer'}", "dim")]
+    names = listed([budget.name for budget, text in zip(budgets, texts, strict=True) if _holds_up(text, pods)])
+    return [(f"The drain would wait: the budget {names} allows no eviction now.", "warn")] if names else []
+
+
+def _holds_up(budget_text: str, pods: Sequence[LiveRow]) -> bool:
+    """Without a selector, a budget covers no pod; with an empty one, all (k8s.io/api/policy/v1, types.go)."""
+    from core.model.parsing.yaml_reader import read
+
+    budget = read(budget_text).data
+    selector = budget.get("spec", {}).get("selector")
+    if selector is None or budget.get("status", {}).get("disruptionsAllowed"):
+        return False
+    rules = [Requirement(key, "in", (value,)) for key, value in selector.get("matchLabels", {}).items()]
+    for rule in selector.get("matchExpressions", ()):
+        rules.append(Requirement(rule["key"], OPERATORS[rule["operator"]], tuple(rule.get("values", ()))))
+    return any(pod.namespace == budget["metadata"]["namespace"] and selects(rules, pod.labels) for pod in pods)
+
+
+async def _rows(backend: ConsoleApi, query: TableQuery) -> Sequence[LiveRow]:
+    """The rows of a table, without finished ones."""
+    async with backend.tables.listing(query) as listing:
         changes = listing.changes()
         while not all(source.synced for source in listing.sources):
             if trouble := next((source.trouble for source in listing.sources if source.trouble), ""):
                 raise Trouble(trouble)
             await anext(changes)
-        return [pod for pod in listing.rows.values() if listing.shape.health(pod) != "done"]
+        return [row for row in listing.rows.values() if listing.shape.health(row) != "done"]

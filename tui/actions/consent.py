@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
@@ -22,15 +22,27 @@ _MAX_LISTED = 4
 """Losses that the question describes, at most, so that its fields fit on a small screen."""
 
 
-async def start_run(screen: MainView, environment: str, place: str = "", action: str = "") -> bool:
-    """Start and follow a deployment, or an action on a place; returns False if the user does not accept its losses."""
+async def start_run(
+    screen: MainView,
+    environment: str,
+    place: str = "",
+    action: str = "",
+    *,
+    check: Callable[[], Awaitable[object]] | None = None,
+) -> bool:
+    """Start and follow a deployment, or an action on a place; returns False if the user does not accept its losses.
+
+    `check` may refuse it at the last moment.
+    """
     runs = screen.shared.backend().runs
     show_wait(f"{environment}: checking whether anything would be lost")
     losses = await runs.losses(environment, place, action)
     if not await accept_losses(screen, environment, losses):
         return False
     accepted = names_to_accept(losses)
-    show_wait(f"{environment}: starting the run")
+    show_wait(f"{environment}: starting the run", can_cancel=False)
+    if check is not None:
+        await check()
     await (runs.act(environment, place, action, accepted) if action else runs.deploy(environment, accepted))
     await screen.show_run(environment)
     return True

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from core.api.home.documents import DocumentState, SavedDraft
 from core.model.parsing.document_merge import merge_documents
-from tui.actions.consent import start_run
+from tui.actions.deploying import Deployment, current_text
 from tui.state.console_actions import Offer
 from tui.widgets.conflict import Conflict, difference
 from tui.widgets.messages import Notice
@@ -20,14 +20,16 @@ if TYPE_CHECKING:
 
 
 async def resolve_stale_draft(screen: MainView, environment: str) -> bool:
-    """Let the user resolve a draft that is based on an older version than the deployed one.
+    """Let the user resolve a draft that changes the same fields as a later deployment.
 
     Returns True if there is no such conflict, or if the draft was rebased or discarded.
     """
-    documents = screen.shared.backend().documents
-    state = await documents.state(environment)
-    if not state.stale:
-        return True
+    state = await screen.shared.backend().documents.state(environment)
+    return current_text(state) is not None or await _compare_with_deployed(screen, state)
+
+
+async def _compare_with_deployed(screen: MainView, state: DocumentState) -> bool:
+    documents, environment = screen.shared.backend().documents, state.environment
     mine, theirs = state.draft or "", state.deployed or ""
     message = (
         f"The draft of {environment} is based on version {state.base}, but version {state.version} has been deployed "
@@ -62,7 +64,7 @@ async def show_draft(screen: MainView, offer: Offer) -> None:
             return
         other_draft = next((draft for draft in state.others if draft.author == author), None)
     if other_draft is None and state.stale:
-        await resolve_stale_draft(screen, environment)
+        await _compare_with_deployed(screen, state)
     elif other_draft is None:
         _show(screen, state)
     else:
@@ -188,12 +190,12 @@ async def show_saved_draft(screen: MainView, environment: str, message: str, pla
         screen.show_notice(Notice(hint, "ready"))
 
 
-async def deploy_from_plan(screen: MainView, environment: str) -> bool:
-    """Show the plan; returns True if the user deployed it."""
+async def deploy_from_plan(screen: MainView, environment: str, change: Callable[[str], str] = str) -> bool:
+    """Show the plan of the document, after a `change` that is kept only if the user deploys it; returns whether so."""
     from tui.runs.plan_screen import PlanScreen
 
     if not await resolve_stale_draft(screen, environment):
         return False
-    if not await screen.app.push_screen_wait(PlanScreen(screen.shared, environment)):
-        return False
-    return await start_run(screen, environment)
+    deployment = Deployment(screen, environment, change)
+    is_wanted = await screen.app.push_screen_wait(PlanScreen(screen.shared, environment, deployment.plan))
+    return bool(is_wanted) and await deployment.start()

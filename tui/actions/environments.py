@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping
-from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from core.actions import action
-from tui.actions.consent import start_run
+from tui.actions.deploying import Deployment, current_text
 from tui.actions.drafts import deploy_from_plan, open_form, resolve_stale_draft, show_draft, show_saved_draft
 from tui.dialogs.form import Field
 from tui.state.console_actions import Offer, key_text
@@ -38,17 +37,13 @@ async def plan(screen: MainView, offer: Offer) -> None:
 
 
 async def deploy(screen: MainView, offer: Offer) -> None:
-    """Deploy the draft after confirmation; a stale draft must be resolved first."""
-    from tui.dialogs.confirm import ConfirmScreen
-    from tui.dialogs.questions import question
+    """Deploy the draft after a question with the plan's summary; a stale draft must be resolved first."""
+    from tui.actions.run_question import confirm_deployment
 
     environment = _name(offer)
-    if not await resolve_stale_draft(screen, environment):
-        return
-    confirmation, notes = question(offer), (await screen.shared.backend().documents.state(environment)).notes
-    confirmation = replace(confirmation, sentences=[*((note, "warn") for note in notes), *confirmation.sentences])
-    if await screen.app.push_screen_wait(ConfirmScreen(screen.shared, confirmation)):
-        await start_run(screen, environment)
+    deployment = Deployment(screen, environment)
+    if await resolve_stale_draft(screen, environment) and await confirm_deployment(screen, offer, deployment):
+        await deployment.start()
 
 
 async def edit(screen: MainView, offer: Offer) -> None:
@@ -56,7 +51,9 @@ async def edit(screen: MainView, offer: Offer) -> None:
     environment = _name(offer)
     if await resolve_stale_draft(screen, environment):
         state = await screen.shared.backend().documents.state(environment)
-        await open_form(screen, f"Document of {environment}", state.text, state.version, notes=state.notes)
+        text = current_text(state)
+        text, base = (state.text, state.base) if text is None else (text, state.version)
+        await open_form(screen, f"Document of {environment}", text, base, notes=state.notes)
 
 
 async def catalogue(screen: MainView, offer: Offer) -> None:
@@ -143,7 +140,8 @@ async def destroy(screen: MainView, offer: Offer) -> None:
     from tui.dialogs.questions import destroy_fields, destroy_question
 
     environment, runs = _name(offer), screen.shared.backend().runs
-    confirmation = destroy_question(environment, await runs.removal(environment))
+    data = [each for part in offer.selection.environment.components for each in part.data]
+    confirmation = destroy_question(environment, await runs.removal(environment), data)
     if await screen.app.push_screen_wait(AskScreen(screen.shared, confirmation, destroy_fields(environment))):
         await runs.destroy(environment)
         await screen.show_run(environment)

@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING
 
 from core.api.objects import Target
 from core.api.operations import EditConflict, Replaced, Unconfirmed
-from tui.actions.affected import describe_affected
 from tui.actions.components import COMPONENT_FLOWS
 from tui.actions.consent import start_run
 from tui.actions.container import choose_container
@@ -73,8 +72,11 @@ async def perform(screen: MainView, chosen: Offer, presets: Mapping[str, str] | 
 
 
 async def _confirm(screen: MainView, offer: Offer) -> bool:
-    affected = await describe_affected(screen.shared.backend(), offer)
-    return await screen.app.push_screen_wait(ConfirmScreen(screen.shared, question(offer, affected)))
+    if offer.action.id == "cancel":
+        return await screen.app.push_screen_wait(ConfirmScreen(screen.shared, question(offer)))
+    from tui.actions.run_question import confirm_action
+
+    return await confirm_action(screen, offer)
 
 
 def _with_origins(screen: MainView, offer: Offer) -> Offer:

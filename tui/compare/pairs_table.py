@@ -52,7 +52,7 @@ def pairs_table(left: NamespaceRef, right: NamespaceRef) -> Table[PairRow]:
             Column("RESULT", result, lambda row: (order.index(row.result), row.pair.left is None, _sort_key(row)),
                    shows_state=True),
             Column("FIELDS", lambda row, now: str(row.pair.count or ""), lambda row: (-row.pair.count,), right=True,
-                   sparse=True),
+                   sparse=True, falling=True),
             Column("DIFFERENCE", lambda row, now: difference_text(row.pair), lambda row: (difference_text(row.pair),),
                    prose=True),
         ],

@@ -103,7 +103,12 @@ class AskScreen(QuestionScreen[dict[str, Value] | None], inherit_bindings=False)
 
     def on_field_line_submitted(self, event: FieldLine.Submitted) -> None:
         event.stop()
-        self._submit()
+        invalid = self.first_invalid
+        if invalid is not None and not invalid.text and not invalid.has_focus_within:
+            # The user has not been there yet.
+            invalid.focus_input()
+        else:
+            self._submit()
 
     def on_answer_pressed(self, event: Answer.Pressed) -> None:
         event.stop()

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable, Sequence
-from dataclasses import dataclass
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
 from functools import partial
-from typing import ClassVar
+from typing import TYPE_CHECKING, ClassVar
 
 from textual.app import ComposeResult
 from textual.screen import ScreenResultType
@@ -21,16 +21,23 @@ from tui.widgets.strip_line import StripLine
 from tui.widgets.text import EMPTY, Line, Span, Tone, wrap_text
 from tui.widgets.untrusted_text import plain_title
 
+if TYPE_CHECKING:
+    from core.progress.plan_summary import Verb
+
 
 @dataclass(frozen=True, slots=True)
 class Question:
-    """A question; with `defaults_to_no`, the focus is on the answer that changes nothing."""
+    """A question; with `defaults_to_no`, the focus is on the answer that changes nothing.
+
+    The `summary` of a plan stands above the sentences.
+    """
 
     title: str
     sentences: Sequence[tuple[str, Tone]]
     yes: str
     no: str = "Cancel"
     defaults_to_no: bool = False
+    summary: Mapping[Verb, str] = field(default_factory=dict)
 
 
 SUSPEND = "First suspend what would revert the change"
@@ -114,7 +121,15 @@ class QuestionScreen(Dialog[ScreenResultType], inherit_bindings=False):
             for text, tone in self.question.sentences
             for row in wrap_text((Span(""),), glyphs.fold(text), width, tone)
         ]
-        return [*lines, *self._caution_lines(width)]
+        return [*self._summary_lines(width), *lines, *self._caution_lines(width)]
+
+    def _summary_lines(self, width: int) -> list[Line]:
+        if not self.question.summary:
+            return []
+        # Imported late: a console with only a kubeconfig has no plans.
+        from tui.dialogs.summary_lines import summary_lines
+
+        return [*summary_lines(self.question.summary, width, self.shared.glyphs), EMPTY]
 
     def _caution_lines(self, width: int) -> list[Line]:
         """The warning, below an empty line."""

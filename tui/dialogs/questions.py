@@ -7,8 +7,9 @@ from dataclasses import replace
 from typing import Any
 
 from core.actions import Parameter, subjects_of
+from core.api.data_ages import data_title
 from core.api.objects import Target
-from core.api.status import ComponentStatus
+from core.api.status import ComponentStatus, DataStatus
 from tui.dialogs.deletions import describe_undo
 from tui.dialogs.form import Field, confirmation_field, field_of
 from tui.dialogs.question import Question
@@ -19,6 +20,7 @@ _MAX_NAMED = 6
 """Objects that a question names, at most."""
 
 _FINAL = "This cannot be undone."
+_MAX_DATA = 3
 
 _RUNNING = frozenset({"instance", "workload", "cronjob", "node", "release"})
 
@@ -54,8 +56,6 @@ def question(offer: Offer, affected: Sequence[tuple[str, Tone]] = ()) -> Questio
         )
     sentences: list[tuple[str, Tone]] = [
         *affected,
-        ("The run continues if you close the console.", "dim"),
-        ("", "text"),
         (offer.action.command(offer.selection), "dim"),
     ]
     destroys = offer.action.danger == "destroys"
@@ -194,9 +194,15 @@ def port_field(field: Field, ports: Sequence[int]) -> Field:
     return replace(field, text=field.text or str(ports[0]), help=others)
 
 
-def destroy_question(environment: str, removed: Sequence[str]) -> Question:
+def destroy_question(environment: str, removed: Sequence[str], data: Sequence[DataStatus] = ()) -> Question:
     """The confirmation before an environment is destroyed; `removed` lists what is deleted."""
     sentences: list[tuple[str, Tone]] = [(_as_sentence(sentence), "text") for sentence in removed]
+    if data:
+        # What no backup has comes first.
+        ordered = sorted(data, key=lambda each: each.saved or 0)
+        names = [data_title(each) + ("" if each.saved else " (in no backup)") for each in ordered[:_MAX_DATA]]
+        rest = f" and {len(data) - _MAX_DATA} more" if len(data) > _MAX_DATA else ""
+        sentences.append((f"Loses {', '.join(names)}{rest}.", "bad"))
     sentences += [
         (
             "Its machines or objects will be deleted for good, with their data.",

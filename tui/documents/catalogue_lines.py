@@ -22,6 +22,7 @@ KEYS = (
 )
 """The keys of the catalogue."""
 
+_FIRST_CATEGORIES = ("Applications", "Databases", "Web")
 _NAME_WIDTH = 13
 _LABEL_WIDTH = _NAME_WIDTH + 3
 
@@ -50,7 +51,8 @@ class CatalogueRow:
 
 
 def catalogue_rows(entries: Sequence[Entry]) -> list[CatalogueRow]:
-    """The entries, which must be sorted by category, with a heading for each category."""
+    """The entries, which must be sorted by category, with a heading for each; the most wanted ones come first."""
+    entries = sorted(entries, key=lambda entry: entry.category not in _FIRST_CATEGORIES)
     return [
         row
         for category, members in groupby(entries, lambda entry: entry.category)
@@ -120,8 +122,6 @@ def _facts(entry: Entry) -> Iterator[tuple[str, str]]:
     yield "image", entry.image or "one for each pod"
     yield "licence", entry.licence
     yield "tags", ", ".join(entry.tags)
-    if entry.predecessor:
-        yield "replaces", f"Murano's image {entry.predecessor}" + (f": {entry.note}" if entry.note else "")
 
 
 def _included_lines(entry: Entry, width: int, glyphs: Glyphs) -> Iterator[Line]:

@@ -36,12 +36,20 @@ def text_column(title: str, text: Callable[[T], str], **options: Any) -> Column[
 
 def number_column(title: str, number: Callable[[T], int], **options: Any) -> Column[Row[T]]:
     """A column of numbers that sorts the highest first."""
-    return Column(title, lambda row, now: str(number(row.record)), lambda row: (-number(row.record),), **options)
+    return Column(
+        title, lambda row, now: str(number(row.record)), lambda row: (-number(row.record),), falling=True, **options
+    )
 
 
 def time_column(title: str, time: Callable[[T], float | None], **options: Any) -> Column[Row[T]]:
     """A column of times that sorts the latest first."""
-    return Column(title, lambda row, now: _moment(time(row.record)), lambda row: (-(time(row.record) or 0),), **options)
+    return Column(
+        title,
+        lambda row, now: _moment(time(row.record)),
+        lambda row: (-(time(row.record) or 0),),
+        falling=True,
+        **options,
+    )
 
 
 def _moment(time: float | None) -> str:
@@ -53,7 +61,7 @@ def _moment(time: float | None) -> str:
 
 
 async def _report_ending(screen: Screen[Any], title: str, change: Awaitable[object]) -> None:
-    show_wait(title)
+    show_wait(title, can_cancel=False)
     try:
         await change
     except Exception as error:

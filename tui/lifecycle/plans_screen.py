@@ -12,7 +12,10 @@ from core.api.home.losses import loss_lines
 from core.api.home.runs import Preview
 from core.api.status import EnvironmentStatus
 from core.api.team.tasks import StoredPlan
+from core.progress.plan_summary import plan_summary
 from core.support.errors import Refusal
+from tui.dialogs.confirm import ConfirmScreen
+from tui.dialogs.question import Question
 from tui.lifecycle.asking import (
     confirm,
     confirm_by_name,
@@ -144,5 +147,9 @@ class PlansScreen(ListPage[StoredPlan], inherit_bindings=True):
         if plan.needs_approval and not plan.approved_by:
             raise Refusal(f"plan {plan.id} needs a second person's approval")
         title = f"Deploy plan {plan.id} of {plan.environment}?"
-        if await confirm(self, title, _summary(plan), "Deploy") and await self._start(plan):
+        # The list has no steps.
+        steps = plan.steps or (await self.shared.backend().team.plan(plan.environment, plan.id)).steps
+        summary = plan_summary(steps) if steps else {}
+        question = Question(title, [(_summary(plan), "text")], "Deploy", "Back", defaults_to_no=True, summary=summary)
+        if await self.app.push_screen_wait(ConfirmScreen(self.shared, question)) and await self._start(plan):
             self.dismiss(None)

@@ -5,13 +5,12 @@ from __future__ import annotations
 import re
 from bisect import bisect_right
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from functools import lru_cache
 from itertools import accumulate, groupby
 from operator import itemgetter
-from zlib import crc32
 
 from rich.style import Style
 
@@ -61,6 +60,7 @@ class LineStyle:
     left: int = 0
     highlights: Sequence[tuple[Places, Tone]] = ()
     shown_names: Mapping[str, str] = field(default_factory=dict)
+    name_tones: Mapping[str, Tone] = field(default_factory=dict)
     name_width: int = 0
 
     @property
@@ -75,6 +75,7 @@ class LineStyle:
     def choose_names(self, sources: Sequence[str], width: int = 160) -> None:
         """Choose names for the sources, which take up to a quarter of this width."""
         self.shown_names = _names(sources, self.names, max(width // 4, _SHORT_NAME))
+        self.name_tones = _name_tones(self.shown_names, self.name_tones)
         self.name_width = max((len(name) for name in self.shown_names.values()), default=0)
 
     @property
@@ -126,9 +127,14 @@ def time_text(time: float, times: Times, now: float) -> str:
     return moment.strftime("%Y-%m-%d %H:%M:%S") if times == "date" else moment.strftime("%H:%M:%S.%f")[:-3]
 
 
-def name_tone(source: str) -> Tone:
-    """The tone of a source, which is always the same."""
-    return _NAME_TONES[crc32(source.encode()) % len(_NAME_TONES)]
+def _name_tones(sources: Collection[str], before: Mapping[str, Tone]) -> dict[str, Tone]:
+    """A tone for each source: the one that it had, else the least used one."""
+    tones = {source: before[source] for source in sources if source in before}
+    uses = Counter(tones.values())
+    for source in (source for source in sources if source not in before):
+        tones[source] = min(_NAME_TONES, key=uses.__getitem__)
+        uses[tones[source]] += 1
+    return tones
 
 
 def _prefix(entry: LogEntry, marked: bool, style: LineStyle, now: float, glyphs: Glyphs) -> Line:
@@ -137,7 +143,7 @@ def _prefix(entry: LogEntry, marked: bool, style: LineStyle, now: float, glyphs:
         spans.append(Span(time_text(entry.time, style.times, now) + " ", "dim"))
     if style.name_width:
         name = glyphs.fold(style.shown_names.get(entry.source, entry.source))
-        spans.append(Span(f"{name:<{style.name_width}} ", name_tone(entry.source)))
+        spans.append(Span(f"{name:<{style.name_width}} ", style.name_tones.get(entry.source, "dim")))
     return tuple(spans)
 
 

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from core.api.objects import ClusterRef, Target
 from core.api.status import EnvironmentStatus
 from tui.main.environment_tree import EnvironmentTree
+from tui.main.pane.focus import FocusKeeper
 from tui.main.pane.pane import Pane
 from tui.main.pane_layout import PaneLayout
 from tui.state.pane_tabs import Tab, title_of_tab
@@ -16,6 +17,7 @@ from tui.state.shared import SharedState
 from tui.state.statuses import EnvironmentStatuses
 from tui.state.tree import TreeLine
 from tui.textual_internals import HoldableScreen
+from tui.widgets.background_work import start_opening
 from tui.widgets.containers import UniformContainer
 from tui.widgets.messages import Notice
 from tui.widgets.notice_line import NoticeLine
@@ -38,8 +40,11 @@ class BaseScreen(HoldableScreen, UniformContainer, inherit_bindings=False):
         self.shared = shared
         self.statuses = EnvironmentStatuses()
         self.panes = PaneLayout(self)
+        self.focus_keeper = FocusKeeper(self, self.panes)
         self.watched = 0
         """The number of objects whose changes are reported."""
+        self.running_operation = ""
+        """The title of the newest operation that has not ended."""
 
     # Implemented by the main screen
 
@@ -61,17 +66,23 @@ class BaseScreen(HoldableScreen, UniformContainer, inherit_bindings=False):
 
     # The selection and the pane
 
+    def watch_focused(self, focused: Widget | None) -> None:
+        self.focus_keeper.follow(focused)
+
+    def replace_focus(self, leaving: Widget) -> None:
+        self.focus_keeper.restore(leaving)
+
     @property
     def line(self) -> TreeLine | None:
         return self.environments.selected
 
     @property
     def chosen(self) -> Sequence[Target] | None:
-        return self.pane.chosen if self.pane.has_focus_within else None
+        return self.focus_keeper.chosen
 
     @property
     def view(self) -> ObjectView | None:
-        return self.pane.view if self.pane.has_focus_within else None
+        return self.focus_keeper.view
 
     def status_of(self, environment: str) -> EnvironmentStatus | None:
         context = self.shared.contexts.get(ClusterRef(environment, ""))
@@ -125,19 +136,19 @@ class BaseScreen(HoldableScreen, UniformContainer, inherit_bindings=False):
     async def show_tab(self, tab: Tab) -> None:
         """Open a tab, restart its stream and give it the focus."""
         if await self._open_tab(tab, restart=True):
-            self.panes.open_pane()
+            self.focus_keeper.to_pane()
 
     async def open_objects(self, view: ObjectView) -> None:
         """Show these live objects; back returns to the current view."""
         if await self._open_tab("objects"):
             self.pane.open_objects(view)
-            self.panes.open_pane()
+            self.focus_keeper.to_pane()
 
     async def show_namespaces(self, names: tuple[str, ...]) -> None:
         """Show the objects of these namespaces; an empty tuple means all."""
         if await self._open_tab("objects"):
             self.pane.show_namespaces(names)
-            self.panes.open_pane()
+            self.focus_keeper.to_pane()
 
     async def _open_tab(self, tab: Tab, restart: bool = False) -> bool:
         """Switch to a tab, unless the user has begun to type a filter elsewhere, whose letters would start actions."""
@@ -194,9 +205,19 @@ class BaseScreen(HoldableScreen, UniformContainer, inherit_bindings=False):
 
         self.app.push_screen(OperationsScreen(self.shared, self.operations))
 
+    def cancel_operation(self) -> None:
+        """Ask whether to cancel a running operation."""
+        from tui.main.operations_screen import cancel_operation
+
+        start_opening(self, partial(cancel_operation, self.app, self.shared, self.operations), "Cancelling")
+
     def _operation_changed(self, operation: Operation) -> None:
         from tui.state.operations import with_undo_key
 
+        before, running = self.running_operation, self.operations.running
+        self.running_operation = running[-1].title if running else ""
+        if self.running_operation != before and self.children:
+            self.offers_changed()
         notice = Notice(with_undo_key(operation.notice, operation.undo, self.shared.keys), operation.state)
         self.show_notice(notice)
         if operation.ended is not None:

@@ -76,8 +76,9 @@ class CommandPrompt:
         start_opening(self._screen, partial(self.commands.run, text), f":{text}")
 
     def _focus_again(self) -> None:
-        widget = self._previous_focus or self._screen.environments
-        if widget.is_attached:
+        widget = self._previous_focus
+        # The main screen keeps its own focus.
+        if widget is not None and widget.is_attached and widget.screen is not self._screen:
             widget.screen.set_focus(widget)
 
     def choose_bookmark(self) -> None:

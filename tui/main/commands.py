@@ -183,9 +183,7 @@ class Commands:
         tab = self._screen.pane.content
         if command.words or not isinstance(tab, ObjectsTab) or not tab.lines.mark_finished_pods():
             raise CommandError("no finished pods are shown: open `:pods`, then use `:sanitize` without arguments")
-        self._screen.panes.open_pane()
-        # Without the focus, the action would apply to the tree's selected line.
-        self._screen.set_focus(tab.lines)
+        self._screen.focus_keeper.to_pane()
         if self._screen.chosen:
             await self._screen.run_action("act('delete')")
 

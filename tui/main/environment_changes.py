@@ -29,7 +29,7 @@ class EnvironmentChanges:
         statuses = {branch.status.environment: branch.status.status for branch in self._screen.statuses}
         for name in sorted(self._being_destroyed - statuses.keys()):
             key = self._screen.shared.key("app.journal", "J")
-            self._screen.show_notice(Notice(f"{name} was destroyed; press {key} for the journal", "ready"))
+            self._screen.show_notice(Notice(f"{name} was destroyed; :trash has its keys, {key} the journal", "ready"))
         self._being_destroyed = {name for name, status in statuses.items() if status == "deleting"}
 
     def _leave_vanished_run(self) -> None:
@@ -40,7 +40,7 @@ class EnvironmentChanges:
         screen, line = self._screen, self._screen.line
         is_gone = line is not None and line.has_document and screen.status_of(line.environment.environment) is None
         if is_gone and screen.pane.tab == "deployment":
-            screen.panes.close_pane()
+            screen.focus_keeper.to_tree()
             start_worker(screen, partial(screen.pane.open_tab, "overview"), "vanished")
 
     def _update_clusters(self) -> None:

@@ -11,10 +11,14 @@ from textual.events import Click
 from textual.message import Message
 
 from tui.state.tree import LineKey, TreeLine
-from tui.state.tree_row import tree_row
+from tui.state.tree_row import measure_tree, tree_row
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.line_list import LineList
 from tui.widgets.text import Line, Span
+
+_MIN_WIDTH, _MAX_WIDTH, _MAX_SHARE = 22, 56, 0.36
+_ROOMY_PANE = 110
+"""The columns that the pane keeps before the tree gets any for addresses and tags."""
 
 
 class EnvironmentTree(LineList):
@@ -25,6 +29,7 @@ class EnvironmentTree(LineList):
         Binding("right", "open", "Expand, or go to the first child", id="tree.open"),
         Binding("space", "open_or_close", "Expand or collapse", id="tree.toggle"),
         Binding("enter", "choose", "Show in the pane", id="tree.choose"),
+        Binding("n", "screen.run('new')", "New environment", id="tree.new"),
     ]
 
     @dataclass
@@ -50,6 +55,7 @@ class EnvironmentTree(LineList):
         self._sought: LineKey = ()
         self._tree: Sequence[TreeLine] = ()
         self._placeholder = ""
+        self._widths = measure_tree(())
 
     @property
     def line_count(self) -> int:
@@ -59,7 +65,14 @@ class EnvironmentTree(LineList):
         """A line's text; it is composed on demand because most lines of a large tree are never visible."""
         if not self._tree:
             return (Span(f" {self._placeholder}", "dim"),)
-        return tree_row(self._tree[number], max(self.scrollable_content_region.width, 1), self.glyphs)
+        width = max(self.scrollable_content_region.width, 1)
+        return tree_row(self._tree[number], width, self.glyphs, self._widths.notes)
+
+    def width_in(self, columns: int) -> int:
+        """The cells that the tree takes in a terminal; an even number, so that it moves less often."""
+        wanted = max(self._widths.needed, min(self._widths.full, columns - _ROOMY_PANE), _MIN_WIDTH)
+        wanted = wanted if self._tree else len(self._placeholder) + 2
+        return min(wanted + wanted % 2, _MAX_WIDTH, int(columns * _MAX_SHARE))
 
     @property
     def selected(self) -> TreeLine | None:
@@ -77,7 +90,7 @@ class EnvironmentTree(LineList):
         """Show these lines, or the placeholder if there are none."""
         before = self.selected
         grown = len(lines) != len(self._tree) or not lines
-        self._tree, self._placeholder = lines, placeholder
+        self._tree, self._placeholder, self._widths = lines, placeholder, measure_tree(lines)
         if grown:
             self.lines_changed()
         else:

@@ -51,12 +51,20 @@ def basic_rows(keys: Mapping[str, str]) -> list[Row]:
 
 
 def offer_rows(offered: Iterable[Offer], keys: Mapping[str, str]) -> list[Row]:
-    """The actions of the selection: those with a key, those of the palette, then refused ones with the reason."""
-    rows = []
-    for offer in sorted(offered, key=lambda offer: (offer.refusal is not None, not key_text(offer.action, keys))):
-        key, title = key_text(offer.action, keys) or key_of("app.palette", "ctrl+p", keys), offer.action.title
-        rows.append((f"({key})", f"{title}: not available, {offer.refusal}", "") if offer.refusal else (key, title, ""))
-    return rows
+    """The available actions of the selection: those with a key, then those of the palette."""
+    available = [offer.action for offer in offered if offer.refusal is None]
+    available.sort(key=lambda action: not key_text(action, keys))
+    return [(key_text(action, keys) or key_of("app.palette", "ctrl+p", keys), action.title, "") for action in available]
+
+
+def refusal_rows(offered: Iterable[Offer], keys: Mapping[str, str]) -> list[Row]:
+    """The refused actions of the selection, each with the reason."""
+    palette = key_of("app.palette", "ctrl+p", keys)
+    return [
+        (f"({key_text(offer.action, keys) or palette})", f"{offer.action.title}: {offer.refusal}", "")
+        for offer in offered
+        if offer.refusal is not None
+    ]
 
 
 def other_action_rows(offered: Iterable[Offer], keys: Mapping[str, str]) -> list[Row]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from textual.events import Click, MouseMove
+from textual.events import Click
 
 from tui.state.key_hints import KeyHint, hint_spans, key_rows
 from tui.widgets.key_strip import KeyStrip
@@ -15,7 +15,7 @@ _TALL = 36
 
 
 class KeyLine(KeyStrip):
-    """Shows the keys for the selected line; a click runs the action, a tooltip explains why one is refused."""
+    """Shows the keys that work on the selection; a click runs the action."""
 
     _hints: Sequence[KeyHint] = ()
 
@@ -37,10 +37,6 @@ class KeyLine(KeyStrip):
             if x < 0:
                 return hint
         return None
-
-    def on_mouse_move(self, event: MouseMove) -> None:
-        hint = self.hint_at(event.x, event.y)
-        self.tooltip = hint.refusal if hint else None
 
     async def on_click(self, event: Click) -> None:
         hint = self.hint_at(event.x, event.y)

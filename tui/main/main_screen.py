@@ -64,26 +64,27 @@ class MainScreen(BaseScreen, inherit_bindings=False):
     """Composes the widgets, and passes their messages and the keys to the parts that handle them."""
 
     HORIZONTAL_BREAKPOINTS = _WIDTHS
+    AUTO_FOCUS: ClassVar[str | None] = ""
 
     DEFAULT_CSS = """
     MainScreen {
         background: $background;
         & #body { height: 1fr; }
-        & #side { width: 37%; min-width: 42; max-width: 58; border: round $border-resting; }
+        & #side { width: 42; border: round $border-resting; }
         & #side { border-title-color: $tone-strong; border-title-style: bold; }
         & #side:focus-within { border: round $border-focused; }
         & #tree { padding: 0; }
         & Pane { width: 1fr; }
         &.-ascii #side, &.-ascii Pane { border: ascii $border-resting; }
         &.-ascii #side:focus-within, &.-ascii Pane:focus-within { border: ascii $border-focused; }
-        &.-narrow #side { width: 1fr; max-width: 100%; }
+        &.-narrow #side { min-width: 100%; }
         &.-narrow Glance { display: block; }
         &.-narrow Pane { display: none; }
         &.-narrow.-pane Pane { display: block; }
         &.-narrow.-pane #side { display: none; }
         &.-tucked.-pane #side { display: none; }
         &.-maximized #side { display: none; }
-        &.-maximized.-tree #side { display: block; width: 1fr; max-width: 100%; }
+        &.-maximized.-tree #side { display: block; min-width: 100%; }
         &.-maximized.-tree Pane { display: none; }
     }
     """
@@ -133,7 +134,7 @@ class MainScreen(BaseScreen, inherit_bindings=False):
 
     def on_mount(self) -> None:
         self.set_class(self.shared.glyphs.ascii, "-ascii")
-        self.environments.focus()
+        self.focus_keeper.restore()
         self.refresh_statuses()
         repeat(self, 1.0, self._tick)
 
@@ -165,6 +166,7 @@ class MainScreen(BaseScreen, inherit_bindings=False):
         self.changes.follow()
         self.panes.tuck_tree(bool(len(self.shared.contexts)) and not len(self.statuses))
         self.environments.show_tree(self.tree_contents.lines(), self.tree_contents.placeholder)
+        self.panes.fit_tree()
         self._show_selection()
         self.first_use.offer()
 
@@ -181,24 +183,26 @@ class MainScreen(BaseScreen, inherit_bindings=False):
         )
         self.query_one(HeaderLine).show(lambda width: [header(width)])
         hints = key_hints(self.actions.offers, self._widget_keys(), shared.keys, tree_hidden=self.panes.hides_tree)
-        hints = without_shadowed(hints, self.focused if self.pane.has_focus_within else None, shared.keys)
+        hints = without_shadowed(hints, self.focused if self.focus_keeper.in_pane else None, shared.keys)
         self.query_one(KeyLine).show_hints(self.actions.with_command_hints(hints))
-        self.pane.show_digits()
+        self.pane.show_digits(self.view)
 
     def _widget_keys(self) -> list[tuple[str, str]]:
         """The keys of the focused tab; where only one pane fits, the way to the other."""
         is_narrow, keys = self.has_class("-narrow"), self.shared.keys
-        if not self.pane.has_focus_within:
+        if not self.focus_keeper.in_pane:
             return rebound([("enter", "Open")], self.environments, keys) if is_narrow else []
         if self.pane.tab == "overview" and is_narrow:
             return [(self.shared.key("pane.back", "escape"), "Back")]
         return rebound(self.pane.keys, self.pane.content, keys)
 
     def on_resize(self) -> None:
+        self.panes.fit_tree()
         for line in self.query_children(KeyLine):
             line.fit_height()
 
     def on_screen_resume(self) -> None:
+        self.focus_keeper.repair()
         self._tick()
 
     def _tick(self) -> None:
@@ -259,8 +263,11 @@ class MainScreen(BaseScreen, inherit_bindings=False):
         self.prompt.keep_view(event.command)
 
     def on_descendant_focus(self) -> None:
-        self.panes.keep_focus_visible()
+        self.focus_keeper.repair()
         self.offers_changed()
+
+    def on_pane_tab_opened(self) -> None:
+        self.focus_keeper.show_cursors()
 
     @on(EnvironmentTree.LineToggled)
     def _on_toggled(self, event: EnvironmentTree.LineToggled) -> None:
@@ -274,7 +281,7 @@ class MainScreen(BaseScreen, inherit_bindings=False):
             return
         if line is not None and line.kind == "namespace" and line.cluster is not None:
             self.shared.namespaces.choose(line.cluster, line.namespaces)
-        self.panes.open_pane()
+        self.focus_keeper.to_pane()
 
     # Keys
 
@@ -329,7 +336,7 @@ class MainScreen(BaseScreen, inherit_bindings=False):
         pick_theme(self)
 
     def action_other_pane(self, step: int) -> None:
-        self.panes.switch()
+        self.focus_keeper.switch()
 
     def action_maximize(self) -> None:
         self.panes.maximize()
@@ -342,20 +349,20 @@ class MainScreen(BaseScreen, inherit_bindings=False):
             self.prompt.run(TAB_REPLACEMENTS[tab])
             return
         await self.pane.open_tab(tab)
-        if not self.environments.has_focus or self.has_class("-narrow"):
-            self.panes.open_pane()
+        if self.focus_keeper.in_pane or self.has_class("-narrow"):
+            self.focus_keeper.to_pane()
 
     async def action_next_tab(self, step: int) -> None:
         await self.action_tab(TABS[(TABS.index(self.pane.tab) + step) % len(TABS)])
 
     def action_back(self) -> None:
-        if not self.environments.has_focus:
-            self.panes.close_pane()
+        if self.focus_keeper.in_pane:
+            self.focus_keeper.to_tree()
         elif not self.tree_contents.clear_filter():
             self.panes.restore()
 
     async def action_filter(self) -> None:
-        self.panes.show_tree()
+        self.focus_keeper.to_tree()
         await self.tree_contents.ask_filter()
 
     def action_read_only(self) -> None:

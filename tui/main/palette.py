@@ -38,6 +38,8 @@ def palette_entries(main: MainScreen) -> Iterator[Entry]:
     """The entries for the screen that is on top."""
     top = main.app.screen
     entries = [*_entries_of_actions(main), *_user_entries(main)] if top is main else [*_entries_of_keys(top)]
+    if main.running_operation:
+        yield Entry("Cancel an operation", main.cancel_operation, "cancel-operation", target=main.running_operation)
     yield from entries
     for verb, title in COMMANDS.items() if not top.is_modal else ():
         if verb in _ALSO_ACTIONS and any(entry.id == verb and not entry.refusal for entry in entries):

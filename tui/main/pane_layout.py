@@ -11,6 +11,8 @@ from tui.main.pane.pane import Pane
 _MIN_WIDTH = 24
 """Minimum width in columns of the tree and of the pane when they are resized."""
 
+_BORDERS = 2
+
 
 class PaneLayout:
     """Shows, hides and resizes the two panes of the main screen."""
@@ -18,6 +20,7 @@ class PaneLayout:
     def __init__(self, screen: Screen[None]) -> None:
         self._screen = screen
         self._wants_both = False
+        self._is_resized = False
 
     @property
     def hides_tree(self) -> bool:
@@ -29,44 +32,30 @@ class PaneLayout:
         # Styles depend on this class only together with the other, and updating them takes tens of milliseconds.
         self._screen.set_class(on and not self._wants_both, "-tucked", update=self._screen.has_class("-pane"))
 
-    def open_pane(self) -> None:
-        """Focus the pane; if only one pane fits, show this one."""
-        self._show_one("-pane")
-        self._screen.query_one(Pane).focus_content()
+    def show_side(self, *, in_pane: bool) -> None:
+        """Select the side to show if only one fits; if both fit, skip the style update because nothing changes."""
+        screen = self._screen
+        for mark, is_set in (("-pane", in_pane), ("-tree", not in_pane and screen.has_class("-maximized"))):
+            screen.set_class(is_set, mark, update=self._single or screen.has_class("-tucked"))
+        self.fit_tree()
 
-    def close_pane(self) -> None:
-        """Focus the tree; if only one pane fits, show this one."""
-        self.show_tree()
-        self._screen.query_one(EnvironmentTree).focus()
-
-    def show_tree(self) -> None:
-        """Show the tree if only one pane fits."""
-        self._show_one("-tree" if self._screen.has_class("-maximized") else "")
-
-    def keep_focus_visible(self) -> None:
-        """Focus the open tab if it has hidden the focused widget, to which a prompt may have returned."""
-        screen, pane = self._screen, self._screen.query_one(Pane)
-        covers_tree = (self._single or self.hides_tree) and screen.has_class("-pane") and not screen.has_class("-tree")
-        in_other_tab = pane.has_focus_within and not pane.content.has_focus_within
-        if in_other_tab or (covers_tree and isinstance(screen.focused, EnvironmentTree)):
-            pane.focus_content()
-
-    def switch(self) -> None:
-        """Focus the other pane."""
-        if self._screen.query_one(EnvironmentTree).has_focus:
-            self.open_pane()
-        else:
-            self.close_pane()
+    def fit_tree(self) -> None:
+        """Make the tree as wide as its lines need, unless the user has chosen a width."""
+        screen = self._screen
+        if screen.children and not (self._is_resized or self.hides_tree):
+            tree = screen.query_one(EnvironmentTree)
+            screen.query_one("#side", Widget).styles.width = tree.width_in(screen.app.size.width) + _BORDERS
 
     def maximize(self) -> None:
-        """Maximize the focused pane, or restore both."""
+        """Maximize the side that has the keys, or restore both."""
         screen = self._screen
         if screen.has_class("-tucked"):
             self._wants_both = True
             self.tuck_tree(False)
+            self.fit_tree()
             return
         screen.toggle_class("-maximized")
-        screen.set_class(screen.has_class("-maximized") and screen.query_one(EnvironmentTree).has_focus, "-tree")
+        screen.set_class(screen.has_class("-maximized") and not screen.has_class("-pane"), "-tree")
 
     def restore(self) -> None:
         """Show both panes again."""
@@ -85,15 +74,10 @@ class PaneLayout:
         if shares[0] is not None and shares[1] is not None:
             now = round(screen.size.width * shares[0].value / (shares[0].value + shares[1].value))
         width = max(_MIN_WIDTH, min(now + by, screen.size.width - _MIN_WIDTH))
+        self._is_resized = True
         # Fractions remain correct when the terminal is resized or one pane is maximized.
         side.styles.width, pane.styles.width = f"{width}fr", f"{screen.size.width - width}fr"
         side.styles.min_width = pane.styles.min_width = _MIN_WIDTH
-        side.styles.max_width = "100%"
-
-    def _show_one(self, name: str) -> None:
-        """Select the pane to show if only one fits; if both fit, skip the style update because nothing changes."""
-        for mark in ("-pane", "-tree"):
-            self._screen.set_class(mark == name, mark, update=self._single or self._screen.has_class("-tucked"))
 
     @property
     def _single(self) -> bool:

@@ -52,10 +52,20 @@ class SelectionActions:
         """The actions of the selection: the chosen live objects, or the selected line of the tree."""
         objects = self._screen.chosen
         if objects is None:
-            return offers(self._screen.line, self._screen.shared.permissions)
+            spares_line = self._screen.focus_keeper.is_on_other_rows
+            offered = offers(self._screen.line, self._screen.shared.permissions)
+            return [offer for offer in offered if not (spares_line and offer.action.danger == "destroys")]
         # A key in an empty table must not act on the line that is selected in the tree.
         status = self._screen.status_of(objects[0].cluster.environment) if objects else None
         return offers_on(objects, status, self._screen.shared.permissions) if status is not None else []
+
+    @property
+    def cancels_operation(self) -> bool:
+        """Whether the key that cancels means an operation, because the selection has no run."""
+        if not self._screen.running_operation:
+            return False
+        run = find_offer(self.offers, "cancel")
+        return run is None or run.refusal is not None
 
     def handles_key(self, name: str, key: str) -> bool:
         """Whether this action handles a key: of several with this key, the nearest offered one, else the first.
@@ -72,7 +82,9 @@ class SelectionActions:
         """Run an action on the selection, or report why it is not available; `presets` fill in its arguments."""
         offered = self.offers
         offer = find_offer(offered, name)
-        if offer is not None:
+        if name == "cancel" and self.cancels_operation:
+            self._screen.cancel_operation()
+        elif offer is not None:
             self.start(offer, presets)
         elif text := self._why_nothing_is_selected():
             self._screen.show_notice(Notice(text, "unknown", lambda: self._why_nothing_is_selected() == text))
@@ -180,7 +192,13 @@ class SelectionActions:
         overridden = {*self.keyed_commands, *(hint.key for hint in own)}
         kept = [hint for hint in hints if hint.key not in overridden]
         # Help and quit stay last.
-        return [*kept[:-2], *own, *kept[-2:]]
+        return [*self._cancel_hint(), *kept[:-2], *own, *kept[-2:]]
+
+    def _cancel_hint(self) -> list[KeyHint]:
+        if not self.cancels_operation:
+            return []
+        title = self._screen.running_operation.partition(":")[0]
+        return [KeyHint(self._screen.shared.key("action.cancel", "K"), f"Cancel: {title}", "act('cancel')")]
 
     def handles_command_key(self, key: str) -> bool:
         """Whether a key runs a command, or has no other use; never while text is typed."""

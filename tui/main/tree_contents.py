@@ -99,4 +99,4 @@ class TreeContents:
         self._focus_tree()
 
     def _focus_tree(self) -> None:
-        self._screen.environments.focus()
+        self._screen.focus_keeper.to_tree()

@@ -110,7 +110,7 @@ def changes_table(query: ChangesQuery) -> Table[ChangeRow]:
     """An empty table with the newest change first; clusters and namespaces are shown if there are several."""
     long = query.seconds > 6 * 3600
     columns: list[Column[ChangeRow]] = [
-        Column("TIME", lambda row, now: _clock(row.change.time, long), lambda row: (-row.change.time,)),
+        Column("TIME", lambda row, now: _clock(row.change.time, long), lambda row: (-row.change.time,), falling=True),
         Column("WHAT", lambda row, now: _LABELS[row.change.what], lambda row: (row.change.what,), shows_state=True),
         Column("OBJECT", lambda row, now: row.object, lambda row: (natural_key(row.object),), names=True),
         Column("CHANGE", lambda row, now: row.text, lambda row: (row.text,), prose=True),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import ClassVar
 
 from textual.binding import Binding, BindingType
@@ -24,6 +24,7 @@ from tui.widgets.messages import Copy
 from tui.widgets.strip_line import StripLine
 from tui.widgets.text import Line, Span, plain
 
+_LOGS = ("instance-logs", "previous-logs")
 _RETRY = 5.0
 _REFRESH = 5.0
 """Seconds between two updates of displayed ages."""
@@ -78,11 +79,13 @@ class DiagnosisScreen(Page[None], inherit_bindings=False):
 
     @property
     def remedies(self) -> Sequence[ActionLink]:
-        """The actions that may help: those of the finding under the cursor, then those of the others."""
+        """The actions that may help: those of the finding under the cursor, then those of the others, then logs."""
         findings = self._diagnosis.findings if self._diagnosis else ()
         current_finding = self.row.finding if self.row else None
         ordered = sorted(findings, key=lambda finding: finding is not current_finding)
-        return [link for finding in ordered for link in finding.remedies]
+        logs = (finding.link for finding in ordered if finding.link and finding.link.action in _LOGS)
+        remedies = [link for finding in ordered for link in finding.remedies]
+        return [*remedies, *(replace(link, action=_LOGS[0]) for link in logs)]
 
     async def _follow(self) -> None:
         """Show each new diagnosis; after an error, the last one stays and a new one is tried."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import lru_cache, partial
 
@@ -68,9 +68,6 @@ _CONTAINER_WORTH = {_AGE: _WORTH[""], "KIND": _WORTH["PORTS"], "IMAGE": _WORTH["
 """Adjusted priorities for the table of containers, which users open for probes, limits and images."""
 
 _CONTAINER_SETTINGS = ("REQUESTS", "LIMITS", "PROBES", "PORTS")
-
-_natural = lru_cache(maxsize=4096)(natural_key)
-"""Cached, because thousands of rows have the same few states and nodes."""
 
 
 def live_table(
@@ -165,7 +162,7 @@ def staleness(sources: Sequence[SourceState], now: float) -> str:
 
 
 def _column(column: LiveColumn) -> Column[LiveRow]:
-    sort = column.sort if column.right or column.ages else partial(_naturally, column)
+    sort = column.sort if column.right or column.ages else _naturally(column.sort)
     if column.title == _NAME:
         sort = _by_name
     elif column.title == _NAMESPACE:
@@ -195,9 +192,15 @@ def _ranked(column: Column[LiveRow], shape: TableShape) -> Column[LiveRow]:
     return replace(column, worth=worth, stays=worth > _WORTH[_OWN])
 
 
-def _naturally(column: LiveColumn, row: LiveRow) -> SortKey:
+def _naturally(sort: Callable[[LiveRow], SortKey]) -> Callable[[LiveRow], SortKey]:
     """A column's sort key with the numbers in its texts, such as addresses and versions, in numeric order."""
-    return tuple([_natural(part) if isinstance(part, str) else part for part in column.sort(row)])
+    return lambda row: _natural(sort(row))
+
+
+@lru_cache(maxsize=4096)
+def _natural(key: SortKey) -> SortKey:
+    """Cached, because thousands of rows have the same few states and nodes."""
+    return tuple([natural_key(part) if isinstance(part, str) else part for part in key])
 
 
 def _by_name(row: LiveRow) -> SortKey:

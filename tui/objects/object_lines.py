@@ -46,11 +46,6 @@ class ObjectLines(TableLines):
             targets[identity] = replace(target, container="") if identity in targets else target
         return list(targets.values())
 
-    @property
-    def shows_finished_pods(self) -> bool:
-        """Whether a finished pod is in view."""
-        return any(is_finished_pod(self.table[at]) for at in self.visible_lines if at < len(self.table))
-
     def mark_finished_pods(self) -> bool:
         """Mark the finished pods that pass the filter, and nothing else; returns whether there are any."""
         keys = [self.table[at].key for at in range(len(self.table)) if is_finished_pod(self.table[at])]

@@ -15,14 +15,13 @@ from tui.objects.live_table import staleness
 from tui.objects.object_view import ObjectView
 from tui.state.console_actions import key_text
 from tui.widgets.glyphs import Glyphs
-from tui.widgets.text import EMPTY, Line, Span, aligned, format_count, spread, width_of, wrap_text
+from tui.widgets.text import EMPTY, Line, Span, aligned, format_count, spread, wrap_text
 
 _HOST_ACTIONS = {
     "stats": "CPU, memory and traffic",
     "container-shell": "a shell in the container that is selected in the tree",
     "passwords": "generated passwords",
 }
-_SANITIZE = (Span(" :sanitize", "key"), Span(" deletes finished pods   ", "dim"))
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,7 +39,6 @@ class TableStatus:
     only_faults: bool = False
     trouble: str = ""
     sources: Sequence[SourceState] = ()
-    has_finished_pods: bool = False
     path: tuple[str, ...] = ()
     """The path of the selected line. The header shows it, so the table's heading does not repeat its context."""
 
@@ -59,8 +57,6 @@ def objects_heading(status: TableStatus, width: int, now: float, glyphs: Glyphs)
     left += [Span("   only faults", "warn")] if status.only_faults else []
     left += [Span(f"   {status.marked} marked", "accent")] if status.marked else []
     right: Line = (Span(_counts(status), "dim"),)
-    if status.has_finished_pods and width_of((*left, *_SANITIZE, *right)) < width:
-        right = (*_SANITIZE, *right)
     lines = [spread(tuple(left), right, width, glyphs.ellipsis)]
     if status.trouble:
         lines += wrap_text((glyphs.mark("failed"), Span(" ")), glyphs.fold(status.trouble), width, "bad")

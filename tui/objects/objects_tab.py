@@ -392,6 +392,5 @@ class ObjectsTab(NamespaceKeys):
             table.only_faults,
             self._error or self._filter.problem or self._settings_problem,
             self.sources,
-            self.lines.shows_finished_pods,
             self._line or (),
         )

@@ -49,7 +49,9 @@ def revisions_table() -> Table[RevisionRow]:
     """An empty table that lists the newest revision first."""
     return Table(
         [
-            Column("REVISION", lambda row, now: str(row.revision.number), lambda row: (-row.revision.number,)),
+            Column(
+                "REVISION", lambda row, now: str(row.revision.number), lambda row: (-row.revision.number,), falling=True
+            ),
             Column(
                 "STATUS", lambda row, now: row.revision.status, lambda row: (row.revision.status,), shows_state=True
             ),

@@ -49,6 +49,9 @@ class TreeTable(Table[Any]):
         """A tree keeps its own order."""
         super().sort_by(0)
 
+    def reverse(self) -> None:
+        """A tree keeps its own order."""
+
     def arrange(self) -> None:
         """Show the lines without a collapsed ancestor, or with a filter its matches and their ancestors."""
         rows = self._rows

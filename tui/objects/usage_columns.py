@@ -93,7 +93,9 @@ class _Meter:
             limit = self._reserved(row, self._resource, "limits") if samples else 0
             return sparkline(samples, self._glyphs, whole=limit) if limit else ""
 
-        return Column(title, text, _largest_first(self._percent_of("limits")), wide=True, tone=lambda row: "dim")
+        return Column(
+            title, text, _largest_first(self._percent_of("limits")), wide=True, tone=lambda row: "dim", falling=True
+        )
 
     def _points(self, row: LiveRow) -> Sequence[UsagePoint]:
         usage, kind = self._usages.get(row.cluster), row.kind.built_in
@@ -141,7 +143,7 @@ def _amount_column(title: str, amount: Amount, text: Callable[[float], str]) -> 
         number = amount(row, now)
         return "" if number is None else text(number)
 
-    return Column(title, cell_text, _largest_first(amount), amount=amount)
+    return Column(title, cell_text, _largest_first(amount), amount=amount, falling=True)
 
 
 def _largest_first(amount: Amount) -> Callable[[LiveRow], tuple[float]]:

@@ -68,7 +68,13 @@ def journal_table() -> Table[JournalRow]:
     """An empty table that lists the newest entry first."""
     return Table(
         [
-            Column("WHEN", lambda row, now: _moment(row.entry.started), lambda row: (-row.entry.started,), ages=True),
+            Column(
+                "WHEN",
+                lambda row, now: _moment(row.entry.started),
+                lambda row: (-row.entry.started,),
+                falling=True,
+                ages=True,
+            ),
             Column("ACTION", lambda row, now: row.entry.action, lambda row: (row.entry.action,)),
             Column("OBJECT", lambda row, now: row.entry.subject, lambda row: (row.entry.subject,)),
             Column("WHERE", lambda row, now: _place(row.entry), lambda row: (_place(row.entry),)),

@@ -8,8 +8,9 @@ from dataclasses import dataclass
 from core.api.home.losses import loss_lines
 from core.api.home.runs import PlanChange, PlanStep, Preview, Quorum
 from core.progress.opened_ports import opening_lines
-from core.progress.plan_summary import NOTHING, for_reading, machines_first, plan_summary
+from core.progress.plan_summary import for_reading, machines_first, plan_summary
 from core.support.periods import format_duration
+from tui.dialogs.summary_lines import summary_lines
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.text import EMPTY, Line, Span, Tone, format_count, width_of, wrap_text
 
@@ -27,7 +28,6 @@ _MARKS: Mapping[str, tuple[str, Tone]] = {
     "wait": ("…", "dim"),
 }
 _DIFF: Mapping[str, Tone] = {"+": "good", "-": "bad", "@": "working"}
-_VERB_TONES: Mapping[str, Tone] = {"Restarts": "warn", "Removes": "warn", "Opens": "warn", "Loses": "bad"}
 _PHASE_WIDTH = 12
 _COLLAPSED_LINES = 6
 """The number of diff lines that a collapsed step shows."""
@@ -68,17 +68,12 @@ def plan_rows(preview: Preview | None, error: str, opened: frozenset[str], width
     if not preview.steps:
         nothing: Line = (glyphs.mark("ready"), Span(" nothing to do: everything matches the document"))
         return [PlanRow(line) for line in (*_warnings(preview, width, glyphs), nothing)]
-    rows = [PlanRow(line) for line in (*_summary(preview, width, glyphs), EMPTY, *_warnings(preview, width, glyphs))]
+    summary = summary_lines(plan_summary(preview.steps), width, glyphs)
+    rows = [PlanRow(line) for line in (*summary, EMPTY, *_warnings(preview, width, glyphs))]
     for target in dict.fromkeys(step.target for step in machines_first(preview.steps)):
         steps = [for_reading(step) for step in preview.steps if step.target == target]
         rows += [PlanRow(_target(target, steps)), *_steps(steps, opened, width, glyphs), PlanRow(EMPTY)]
     return rows
-
-
-def _summary(preview: Preview, width: int, glyphs: Glyphs) -> Iterator[Line]:
-    for verb, phrase in plan_summary(preview.steps).items():
-        tone = "dim" if phrase.partition(",")[0] == NOTHING else _VERB_TONES.get(verb, "text")
-        yield from wrap_text((Span(f"{verb:<10}", "strong"),), glyphs.fold(phrase), width, tone)
 
 
 def _warnings(preview: Preview, width: int, glyphs: Glyphs) -> list[Line]:

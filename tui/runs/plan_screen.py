@@ -32,12 +32,9 @@ class PlanScreen(Page[bool], inherit_bindings=False):
         Binding("r", "read", "Reload", id="plan.read"),
     ]
 
-    def __init__(
-        self, shared: SharedState, environment: str, read: Callable[[], Awaitable[Preview]] | None = None
-    ) -> None:
-        """`read` supplies the plan to show instead of the draft's."""
+    def __init__(self, shared: SharedState, environment: str, read: Callable[[], Awaitable[Preview]]) -> None:
         super().__init__(shared)
-        self._read_plan = read or (lambda: shared.backend().runs.preview(environment))
+        self._read_plan = read
         self._environment = environment
         self._preview: Preview | None = None
         self._error = ""

@@ -35,7 +35,9 @@ def runs_table() -> Table[RunRow]:
     """An empty table that lists the newest run first."""
     return Table(
         [
-            Column("RUN", lambda row, now: str(row.deployment.number), lambda row: (-row.deployment.number,)),
+            Column(
+                "RUN", lambda row, now: str(row.deployment.number), lambda row: (-row.deployment.number,), falling=True
+            ),
             Column("ACTION", lambda row, now: row.deployment.action, lambda row: (row.deployment.action,)),
             Column(
                 "RESULT", lambda row, now: row.deployment.state, lambda row: (row.deployment.state,), shows_state=True

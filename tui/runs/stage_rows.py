@@ -29,12 +29,19 @@ class Row:
 
 
 def stage_rows(run: RunView, opened: Collection[str], now: float, glyphs: Glyphs) -> Iterator[Row]:
-    """A line for each stage, followed by its steps if it is open."""
-    for stage, steps in run.stages.items():
+    """A line for each stage, followed by its steps if it is open; stages that had nothing to do are left out."""
+    stages = {stage: steps for stage, steps in run.stages.items() if stage in opened or not all(map(_was_idle, steps))}
+    if run.stages and not stages:
+        yield Row((Span("  "), glyphs.mark("ready"), Span(" nothing had to change")))
+    for stage, steps in stages.items():
         arrow = Span(f"{glyphs.opened if stage in opened else glyphs.closed} ", "dim")
         yield Row((arrow, *_stage_line(stage_progress(run, stage, now), glyphs)), stage, stage)
         if stage in opened:
             yield from _step_rows(steps, now, glyphs)
+
+
+def _was_idle(step: StepView) -> bool:
+    return step.state == "ready" and not step.has_changed
 
 
 def _stage_line(stage: StageProgress, glyphs: Glyphs) -> Line:

@@ -111,10 +111,14 @@ KEYED_ACTIONS: tuple[Action, ...] = tuple(action for action in ALL_ACTIONS if ac
 _BOTH_KEYS = {"delete": "delete,backspace"}
 """The key that many laptops label "delete" sends a backspace."""
 
+_KEYS_OF = {"remove-node": "minus,underscore"}
+"""Actions that keep a key of earlier releases."""
+
 
 def keys_of(action: Action, keys: Mapping[str, str]) -> list[str]:
     """Textual's names of the keys of an action: those in `keys`, or the default ones."""
-    chosen = keys.get(f"action.{action.id}") or _BOTH_KEYS.get(action.key or "", action.key) or NO_KEY
+    default = _KEYS_OF.get(action.id) or _BOTH_KEYS.get(action.key or "", action.key)
+    chosen = keys.get(f"action.{action.id}") or default or NO_KEY
     return [key for key in split_keys(chosen) if is_key(key)]
 
 

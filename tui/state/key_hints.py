@@ -23,7 +23,7 @@ from tui.widgets.text import Line, Span, width_of
 
 @dataclass(frozen=True)
 class KeyHint:
-    """A key with its title; `action` is the screen's action, `refusal` the reason why it is not available.
+    """A key with its title; `action` is the screen's action.
 
     Hints of actions that are not used `often` are omitted first if there is too little space.
     """
@@ -31,7 +31,6 @@ class KeyHint:
     key: str
     title: str
     action: str
-    refusal: str | None = None
     often: bool = True
 
     @cached_property
@@ -64,7 +63,7 @@ _MAIN = frozenset({"release", "rollback-release", "reconcile", "sync"})
 """Actions that matter most on their objects, though their keys are less important elsewhere."""
 
 _URGENT = "K"
-"""The key that cancels a run: the first one during a run, otherwise one of the least important."""
+"""The key that cancels comes first."""
 
 
 def key_hints(
@@ -74,14 +73,15 @@ def key_hints(
     *,
     tree_hidden: bool = False,
 ) -> list[KeyHint]:
-    """All hints: urgent actions, the keys of the focused widget, other actions by importance, general keys.
+    """The keys that work now: urgent actions, those of the focused widget, other actions by importance, general keys.
 
     `keys` are the user's, by the id of their binding.
     """
-    keyed = [(offer.action.key, offer) for offer in offered if offer.action.key and key_text(offer.action, keys)]
+    available = (offer for offer in offered if offer.refusal is None)
+    keyed = [(offer.action.key, offer) for offer in available if offer.action.key and key_text(offer.action, keys)]
     keyed.sort(key=lambda pair: -1 if pair[1].action.id in _MAIN else _RANK.get(pair[0], len(_RANK)))
     hints = [_hint(key, offer, keys) for key, offer in keyed]
-    urgent = [hint for (key, _), hint in zip(keyed, hints, strict=True) if key == _URGENT and hint.often]
+    urgent = [hint for (key, _), hint in zip(keyed, hints, strict=True) if key == _URGENT]
     others = [hint for hint in hints if hint not in urgent]
     others[_BEFORE_PALETTE:_BEFORE_PALETTE] = _with_keys({"app.palette": _PALETTE}, keys)
     tree = _with_keys({"pane.next": _HIDDEN_TREE} if tree_hidden else {}, keys)
@@ -99,16 +99,14 @@ def _with_keys(hints: Mapping[str, KeyHint], keys: Mapping[str, str]) -> list[Ke
 
 def _hint(key: str, offer: Offer, keys: Mapping[str, str]) -> KeyHint:
     title = offer.action.title.partition(":")[0]
-    often = (
-        key in _RANK or offer.action.id in (*_MAIN, "scale", "uncordon") or (key == _URGENT and offer.refusal is None)
-    )
-    return KeyHint(key_text(offer.action, keys), title, f"act('{offer.action.id}')", offer.refusal, often)
+    often = key in (*_RANK, _URGENT) or offer.action.id in (*_MAIN, "scale", "uncordon")
+    return KeyHint(key_text(offer.action, keys), title, f"act('{offer.action.id}')", often)
 
 
 def key_rows(hints: Sequence[KeyHint], width: int, rows: int = 1) -> list[list[KeyHint]]:
     """The hints that fit into so many rows.
 
-    Help and quit always stay. Rarely used actions are omitted first, then unavailable ones, then the others.
+    Help and quit always stay. Rarely used actions are omitted first.
     """
     visible_hints = list(hints)
     while len(wrapped := _wrap(visible_hints, width)) > rows and len(visible_hints) > 2:
@@ -131,8 +129,7 @@ def _wrap(hints: Iterable[KeyHint], width: int) -> list[list[KeyHint]]:
 def _least_important(hints: Sequence[KeyHint]) -> int:
     """The index of the least important hint."""
     seldom = [at for at, hint in enumerate(hints) if not hint.often]
-    refused = [at for at, hint in enumerate(hints) if hint.refusal is not None]
-    return ([at for at in seldom if at in refused] or seldom or refused or [len(hints) - 3])[-1]
+    return seldom[-1] if seldom else len(hints) - 3
 
 
 def hint_line(hints: Iterable[tuple[str, str]], width: int | None = None) -> Line:
@@ -179,7 +176,5 @@ def _label(key: str) -> str:
 
 
 def hint_spans(hint: KeyHint) -> Line:
-    """The text of a hint; that of an unavailable action is dim, with its key in parentheses."""
-    if hint.refusal is not None:
-        return (Span(f" ({hint.key}) {hint.title} ", "dim"),)
+    """The text of a hint."""
     return (Span(f" {hint.key} ", "key"), Span(f"{hint.title} "))

@@ -85,6 +85,7 @@ _YIELDING: Mapping[str, Mapping[str, str]] = {
     "m": {"objects.notify": NO_KEY},
     "ctrl+u": {"app.undo": NO_KEY},
     "number_sign": {"action.label": NO_KEY},
+    "n": {"tree.new": NO_KEY},
 }
 """Default keys that older settings may use for something else, each with the keys that its binding gets instead."""
 

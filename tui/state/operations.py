@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 
@@ -23,6 +24,12 @@ class Operation:
     ended: float | None = None
     undo: str = ""
     """The id under which it can be undone."""
+    limit: asyncio.Timeout = field(default_factory=lambda: asyncio.timeout(None), compare=False)
+
+    def cancel(self) -> None:
+        """Stop the operation, unless it has ended."""
+        if self.ended is None and not self.limit.expired():
+            self.limit.reschedule(0)
 
     @property
     def latest_message(self) -> str:
@@ -53,6 +60,7 @@ def with_undo_key(text: str, undo: str, keys: Mapping[str, str]) -> str:
     return f"{text} – {key_of('app.undo', 'ctrl+u', keys)} undoes it" if undo else text
 
 
+_CANCELLED = "cancelled; what it has done so far stays"
 _STATES: dict[str, State] = {"info": "ready", "warning": "degraded", "error": "failed"}
 
 
@@ -79,10 +87,18 @@ class Operations:
         self.all.append(operation)
         self.changed(operation)
         try:
-            async for update in live.perform(action, targets, arguments):
-                self._record(operation, update)
+            async with operation.limit:
+                async for update in live.perform(action, targets, arguments):
+                    self._record(operation, update)
+        except asyncio.CancelledError:
+            operation.end("degraded", _CANCELLED, self._clock())
+            self.changed(operation)
+            raise
         except Exception as error:
-            operation.end("failed", describe_error(error), self._clock())
+            if operation.limit.expired():
+                operation.end("degraded", _CANCELLED, self._clock())
+            else:
+                operation.end("failed", describe_error(error), self._clock())
         if operation.ended is None:
             operation.end("unknown", "finished without reporting a result", self._clock())
         self.changed(operation)

@@ -18,6 +18,7 @@ from textual.app import App, SuspendNotSupported
 
 from core.support.cleaning import clean_line
 from tui.terminal.ordered_keys import OrderedKeysApp
+from tui.widgets.background_work import commit_to_work
 
 if TYPE_CHECKING:
     from core.api.terminal import Terminal
@@ -45,6 +46,7 @@ def hand_over_terminal(app: App[None], fix: str) -> Iterator[str]:
     if app in _handed_over:
         raise Refusal("another program is already using the terminal", fix="exit that program first")
     _handed_over.add(app)
+    commit_to_work(app)
     failure: BaseException | None = None
     try:
         with app.suspend():

@@ -15,6 +15,8 @@ from textual.screen import Screen
 from tui.key_names import key_name
 from tui.terminal.asyncio_internals import has_ready_callbacks
 from tui.textual_internals import DiscreetApp, bindings_of, is_bound
+from tui.widgets.background_work import commit_to_work
+from tui.widgets.key_strip import KeyStrip
 from tui.widgets.messages import Notice, ViewOpening
 from tui.widgets.notice_line import NoticeLine
 
@@ -85,6 +87,8 @@ class OrderedKeysApp(DiscreetApp, inherit_bindings=False):
             if isinstance(event, Key) and not keeps_focus:
                 self._answer(event)
                 self._return_to_prompt(event)
+                if event.key == "escape" and self._cancel_wait():
+                    continue
             await super().on_event(event)
 
     def _answer(self, event: Key) -> None:
@@ -93,6 +97,18 @@ class OrderedKeysApp(DiscreetApp, inherit_bindings=False):
             line.key_pressed(event.key)
         if not is_bound(self.screen, event.key) and (text := self.explain_key(event)):
             self.screen.post_message(Notice(text, "unknown"))
+
+    def _cancel_wait(self) -> bool:
+        """Cancel what the bottom line waits for; returns whether there was something."""
+        for strip in self.screen.query_children(KeyStrip):
+            if text := strip.cancel_wait():
+                self.screen.post_message(Notice(f"cancelled: {text}", "unknown"))
+                return True
+        return False
+
+    async def push_screen_wait(self, screen: Any, **options: Any) -> Any:
+        commit_to_work(self)
+        return await super().push_screen_wait(screen, **options)
 
     def _return_to_prompt(self, event: Key) -> None:
         """Let Escape close a visible prompt, also after a click has moved the focus elsewhere."""

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Coroutine, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from typing import Any, cast
 
+from textual.app import App
 from textual.css.query import NoMatches
 from textual.dom import DOMNode
-from textual.worker import Worker, get_current_worker
+from textual.worker import NoActiveWorker, Worker, get_current_worker
 
 from tui.textual_internals import start_timer
 from tui.widgets.key_strip import KeyStrip
@@ -53,14 +54,22 @@ def start_opening(node: DOMNode, work: Callable[[], Coroutine[Any, Any, None]], 
     node.post_message(ViewOpening(lambda: not worker.is_finished))
 
 
-def show_wait(text: str) -> None:
+def show_wait(text: str, *, can_cancel: bool = True) -> None:
     """Say what the calling worker waits for now; "" if it reports its progress elsewhere."""
     worker = get_current_worker()
     # The app counts as attached even after its last screen has closed.
     has_screen = worker.node.is_attached and worker.node.app.is_running
     for strip in worker.node.screen.children if has_screen else ():
         if isinstance(strip, KeyStrip):
-            strip.show_wait(worker, text)
+            strip.show_wait(worker, text, worker.cancel if can_cancel else None)
+
+
+def commit_to_work(app: App[Any]) -> None:
+    """Let Escape no longer cancel the calling worker: the user has answered, and a change may be on its way."""
+    with suppress(NoActiveWorker):
+        worker = get_current_worker()
+        for strip in (strip for screen in app.screen_stack for strip in screen.query_children(KeyStrip)):
+            strip.keep_waiting(worker)
 
 
 def repeat(node: DOMNode, seconds: float, show: Callable[[], object]) -> None:

@@ -64,11 +64,17 @@ def _runs_with_draft(environment: EnvironmentStatus) -> bool:
 
 
 def environment_label(environment: EnvironmentStatus) -> str:
-    """The environment's status, or its health once it is deployed."""
+    """The environment's status, or its state in the words of its parts once it is deployed."""
     if environment.status != "ready" and not _runs_with_draft(environment):
         return "not deployed" if environment.status == "pending" else environment.status
     verdict = verdict_of(environment)
-    return NOT_CHECKED if verdict.cause == NOT_CHECKED else verdict.health
+    if verdict.health == "unknown":
+        return NOT_CHECKED if verdict.cause == NOT_CHECKED else verdict.health
+    failed = [part.name for part in environment.components if component_state(environment, part) == "failed"]
+    if verdict.health == "down" and failed:
+        # The others may still answer.
+        return f"{failed[0] if len(failed) == 1 else len(failed)} failed"
+    return environment_state(environment)
 
 
 def component_state(environment: EnvironmentStatus, component: ComponentStatus) -> State:

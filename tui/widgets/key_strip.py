@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from textual.widget import Widget
 
@@ -27,6 +27,7 @@ class KeyStrip(StripLine):
         super().__init__(glyphs, id=id)
         self._keys: Layout = lambda width: ()
         self._waits: dict[object, str] = {}
+        self._cancels: dict[object, Callable[[], None] | None] = {}
         self.is_typing = False
 
     def on_mount(self) -> None:
@@ -45,13 +46,32 @@ class KeyStrip(StripLine):
         self._keys = layout
         self.show(self._build_lines)
 
-    def show_wait(self, owner: object, text: str) -> None:
-        """Say what some work waits for; an empty text ends its wait."""
+    def show_wait(self, owner: object, text: str, cancel: Callable[[], None] | None = None) -> None:
+        """Say what some work waits for, and how Escape cancels it; an empty text ends its wait."""
         before = self._waits.pop(owner, "")
+        self._cancels.pop(owner, None)
         if text:
-            self._waits[owner] = text
-        if text != before and self.is_attached:
+            self._waits[owner], self._cancels[owner] = text, cancel
+        if (text or before) and self.is_attached:
             self.show(self._build_lines)
+
+    def keep_waiting(self, owner: object) -> None:
+        """Let some work go on to its end."""
+        if owner in self._waits:
+            self.show_wait(owner, self._waits[owner])
+
+    def cancel_wait(self) -> str:
+        """Cancel the work whose wait is shown; returns its message, "" if there is none that can be cancelled."""
+        text, cancel = self.wait, self._cancel
+        if cancel is None or self.is_typing:
+            return ""
+        self.show_wait(next(reversed(self._waits)), "")
+        cancel()
+        return text
+
+    @property
+    def _cancel(self) -> Callable[[], None] | None:
+        return next(reversed(self._cancels.values())) if self.wait else None
 
     def _show_waits(self) -> None:
         if self._waits and self.is_attached:
@@ -70,4 +90,5 @@ class KeyStrip(StripLine):
         if not self.wait:
             return lines
         text = Span(self.glyphs.fold(f" {self.wait}…"), "working")
-        return [(Span(" "), self.glyphs.mark("working"), text), *lines[1:]]
+        keys = (Span("  "), *_TYPING_KEYS[2:]) if self._cancel else EMPTY
+        return [(Span(" "), self.glyphs.mark("working"), text, *keys), *lines[1:]]

@@ -27,6 +27,7 @@ class LineList(LineView, inherit_bindings=False):
     ]
 
     cursor = reactive(0, repaint=False)
+    _shows_cursor = True
 
     class CursorMoved(Message):
         """The cursor moved to another line."""
@@ -51,8 +52,14 @@ class LineList(LineView, inherit_bindings=False):
             target = self.cursor if self.cursor < top else self.cursor - height + 1
             self.scroll_to(y=target, animate=False, immediate=True, force=True)
 
+    def show_cursor(self, shown: bool) -> None:
+        """Highlight the cursor's line, or no line."""
+        if shown != self._shows_cursor:
+            self._shows_cursor = shown
+            self.repaint_line(self.cursor)
+
     def has_cursor(self, number: int) -> bool:
-        return number == self.cursor
+        return number == self.cursor and self._shows_cursor
 
     def cursor_line_style(self) -> Style:
         return super().cursor_line_style() + cursor_style(self.app, focused=self.has_focus or not self.can_focus)

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from itertools import repeat
 from typing import Any, Generic, Protocol, TypeVar
 
 from core.support.lazy_dataclasses import dataclass
 from tui.widgets.glyphs import State
 from tui.widgets.text import Tone
 
-_DIGITS = re.compile(r"\d+")
+_DIGITS = re.compile(r"(\d+)")
 _FAULTS: frozenset[State] = frozenset({"failed", "degraded"})
 
 SortKey = tuple[Any, ...]
@@ -35,6 +36,7 @@ class Column(Generic[R]):
     become narrower, `names` ones last. If not all of them fit, those of the least `worth` are omitted first, and
     `stays` columns last. Filters compare the `amount`, which is in `seconds` or a number; `tone` is the colour of a
     value. Of a `brief` column, the first word suffices in a narrow table; a `sparse` one takes no room while empty.
+    The `sort` of a `falling` column puts the largest or latest first.
     """
 
     title: str
@@ -53,6 +55,7 @@ class Column(Generic[R]):
     worth: int = 0
     brief: bool = False
     sparse: bool = False
+    falling: bool = False
 
     def value(self, row: R, now: float) -> str:
         """The text for files and programs: a percentage without its bar."""
@@ -63,7 +66,7 @@ class Column(Generic[R]):
 class Table(Generic[R]):
     """Rows in their display order; equal ones are in the order of the first column, whichever way they are sorted.
 
-    An update that keeps the order costs as much as the changed rows; any other one costs a sort of nearly sorted rows.
+    An update that keeps the order costs as much as the changed rows; any other one costs a sort.
     Column widths are those of the rows that were measured.
     """
 
@@ -81,7 +84,7 @@ class Table(Generic[R]):
         self._rows: dict[str, R] = {}
         self._values: dict[str, SortKey] = {}
         self._ties: dict[str, SortKey] = {}
-        self._ranks: dict[str, int] = {}
+        self._ranked_keys: dict[str, None] = {}
         self._ranked = True
         self._order: list[str] = []
         self._numbers: dict[str, int] = {}
@@ -170,7 +173,7 @@ class Table(Generic[R]):
         self._rows.clear()
         self._values.clear()
         self._ties.clear()
-        self._ranks.clear()
+        self._ranked_keys.clear()
         self.marked.clear()
         self.arrange()
 
@@ -178,7 +181,7 @@ class Table(Generic[R]):
         self._rows.pop(key, None)
         self._values.pop(key, None)
         self._ties.pop(key, None)
-        self._ranks.pop(key, None)
+        self._ranked_keys.pop(key, None)
         self.marked.pop(key, None)
         return key in self._numbers
 
@@ -201,8 +204,13 @@ class Table(Generic[R]):
     def sort_by(self, number: int, descending: bool = False) -> None:
         """Sort by the column with this number."""
         self.sort, self.descending = number, descending
-        value = self.columns[number].sort if number else lambda row: ()
-        self._values = {key: value(row) for key, row in self._rows.items()}
+        values = map(self.columns[number].sort, self._rows.values()) if number else repeat(())
+        self._values = dict(zip(self._rows, values, strict=False))
+        self.arrange()
+
+    def reverse(self) -> None:
+        """Sort the other way."""
+        self.descending = not self.descending
         self.arrange()
 
     def narrow(
@@ -236,35 +244,35 @@ class Table(Generic[R]):
 
     def arrange(self) -> None:
         """Sort and filter the rows again."""
-        # Visible rows are already in order, which makes sorting them again cheap.
-        keys = [key for key in self._order if key in self._rows]
-        keys += [key for key in self._rows if key not in self._numbers]
+        self._rank()
+        keys = list(self._ranked_keys)
         if self.matches is not None or self.only_faults:
             keys = [key for key in keys if self._passes(self._rows[key])]
         self._show(self._in_order(keys))
 
     def _in_order(self, keys: list[str]) -> list[str]:
-        """Sort by the values, and equal ones by their ranks, whichever way the values are sorted."""
-        self._rank()
-        keys = sorted(keys, key=self._ranks.__getitem__, reverse=self.descending and self.sort == 0)
+        """Sort ranked keys by their values; that is stable, also in reverse, so equal ones keep their ranks."""
         if self.sort:
-            # Sorting is stable, also in reverse.
             keys.sort(key=self._values.__getitem__, reverse=self.descending)
+        elif self.descending:
+            keys.reverse()
         return keys
 
     def _rank(self) -> None:
-        """Number the rows in the order of the first column, which is cheaper to compare than its values."""
+        """Keep the keys in the order of the first column, which is nearly right after a change."""
         if not self._ranked:
-            keys = [*self._ranks, *(key for key in self._rows if key not in self._ranks)]
+            keys = [*self._ranked_keys, *(key for key in self._rows if key not in self._ranked_keys)]
             keys.sort(key=self._ties.__getitem__)
-            self._ranks = {key: number for number, key in enumerate(keys)}
+            self._ranked_keys = dict.fromkeys(keys)
             self._ranked = True
 
     def _show(self, keys: list[str]) -> None:
         self._order = keys
-        self._numbers = {key: number for number, key in enumerate(keys)}
+        self._numbers = dict(zip(keys, range(len(keys)), strict=True))
 
 
 def natural_key(text: str) -> str:
     """A sort key with numbers in numeric order: "node-10" after "node-9"."""
-    return _DIGITS.sub(lambda digits: digits[0].zfill(8), text.casefold())
+    parts = _DIGITS.split(text.casefold())
+    parts[1::2] = [digits.zfill(8) for digits in parts[1::2]]
+    return "".join(parts)

@@ -80,7 +80,7 @@ def header_line(table: Table[Any], columns: ColumnFit, glyphs: Glyphs, *, left: 
     for number, width in zip(columns.columns, columns.widths, strict=True):
         column = table.columns[number]
         sorted_by = number == table.sort
-        arrow = (glyphs.down if table.descending else glyphs.up) if sorted_by else ""
+        arrow = (glyphs.down if table.descending != column.falling else glyphs.up) if sorted_by else ""
         title = f"{column.title.upper()}{arrow}"
         title = cell(f"{title:>{width}}" if column.right else title, width, glyphs.ellipsis)
         spans.append(Span(title + " " * _GAP, "key" if sorted_by else "dim"))

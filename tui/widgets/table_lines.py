@@ -218,7 +218,7 @@ class TableLines(LineList):
         self.rearrange()
 
     def action_reverse(self) -> None:
-        self.table.sort_by(self.table.sort, not self.table.descending)
+        self.table.reverse()
         self.rearrange()
 
     def action_wide(self) -> None:

@@ -184,8 +184,8 @@ class RunsApi(Protocol):
         """The runs of an environment, newest first."""
         ...
 
-    async def preview(self, environment: str) -> Preview:
-        """Probe everything and return what a deployment would do, without changing anything."""
+    async def preview(self, environment: str, document: str | None = None) -> Preview:
+        """Probe everything and return what deploying the draft, or this text, would do; nothing is changed."""
         ...
 
     def events(self, environment: str) -> AsyncIterator[Event]:

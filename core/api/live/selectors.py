@@ -16,6 +16,9 @@ _THERE = re.compile(rf"^(!?)\s*({_KEY})$")
 # A comma between requirements, but not inside the parentheses of a set.
 _COMMA = re.compile(r",(?![^()]*\))")
 
+OPERATORS = {"In": "in", "NotIn": "notin", "Exists": "exists", "DoesNotExist": "absent"}
+"""The operator of a requirement for each one of `matchExpressions`."""
+
 
 @dataclass(frozen=True, slots=True)
 class Requirement:

@@ -11,7 +11,8 @@ from core.actions.declared import UPKEEP
 from core.api.home.orders import DEPLOY, DESTROY, Order
 from core.api.home.runs import DeployedVersion, PlanStep, Preview, RunRecord
 from core.api.status import DeploymentStatus, ReportLine
-from core.backend.documents.drafts import Documents
+from core.backend.documents.drafts import Documents, refusing_mistakes
+from core.backend.documents.submitted import check_document
 from core.backend.records import Records
 from core.backend.runs.actions import action_context
 from core.backend.runs.consent import (
@@ -21,6 +22,7 @@ from core.backend.runs.consent import (
     refuse_guarded_removals,
     refuse_removal,
 )
+from core.backend.runs.plan_steps import plan_steps
 from core.backend.runs.plans import Plans
 from core.backend.runs.preview import preview_of
 from core.backend.runs.process import POLL_SECONDS, background_process
@@ -118,15 +120,22 @@ class Runs:
             for entry in self._store.deployments.list(environment)
         ]
 
-    async def preview(self, environment: str) -> Preview:
-        desired, _, _ = self._records.document_to_deploy(environment)
+    async def preview(self, environment: str, document: str | None = None) -> Preview:
+        records = self._records
+        desired = records.document_to_deploy(environment)[0] if document is None else self._parse(environment, document)
         durations = self._store.journal.durations(environment)
         async with self._records.context(desired) as context:
-            steps = await planned_steps(context)
-            preview = preview_of(
-                desired, self._last_deployed(environment), steps, durations, simulated=context.cloud.simulated
-            )
+            steps = plan_steps(await planned_steps(context), durations)
+            preview = preview_of(desired, self._last_deployed(environment), steps, simulated=context.cloud.simulated)
         return replace(preview, notes=(await self._documents.state(environment)).notes)
+
+    def _parse(self, environment: str, document: str) -> Environment:
+        self._records.record(environment)
+        with refusing_mistakes():
+            checked = check_document(self._store, document, "document", None)
+        if checked.environment.name != environment:
+            raise Refusal(f"the document is that of {checked.environment.name}", where=environment)
+        return parse_stored(checked.text, environment)
 
     def _last_deployed(self, environment: str) -> Environment | None:
         document = self._store.environments.require(environment).document

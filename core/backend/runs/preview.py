@@ -3,27 +3,19 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 
 from core.api.home.runs import PlanStep, Preview, Quorum
-from core.backend.runs.plan_steps import plan_steps
 from core.cluster.spec.membership import cluster_voters, tolerance
-from core.engine.plan import PlannedStep
 from core.model.environment import Environment
 from core.model.schema.machine_names import machines
 from core.support.spelling import counted
 
 
 def preview_of(
-    environment: Environment,
-    deployed: Environment | None,
-    planned: Iterable[PlannedStep],
-    durations: Mapping[str, float],
-    *,
-    simulated: bool,
+    environment: Environment, deployed: Environment | None, steps: tuple[PlanStep, ...], *, simulated: bool
 ) -> Preview:
-    """The preview of a plan. `durations` has the seconds that each phase took in earlier runs."""
-    steps = plan_steps(planned, durations)
+    """The preview of a plan."""
     quorums = tuple(_quorums(environment, deployed))
     return Preview(
         environment.name, steps, quorums, estimate(steps), tuple(_risks(steps, quorums, deployed)), simulated

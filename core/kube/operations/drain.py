@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Collection, Sequence
+import json
+from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
+from functools import partial
 from weakref import WeakValueDictionary
 
 from core.engine.step import Report
@@ -23,6 +25,9 @@ from core.support.errors import Refusal, Transient, Trouble
 _FIRST_PAUSE = 0.5
 _LONGEST_PAUSE = 5.0
 _DELETE_SECONDS = 60.0
+_UNTRIED = "not deleted yet"
+
+Check = Callable[[], Awaitable[None]]
 
 STEADY_SECONDS = 120.0
 """How long a steady drain waits for a workload, so that one that never recovers does not block it forever."""
@@ -89,6 +94,7 @@ async def drain(
     forcing: str = "drain with force",
     uid: str = "",
     spared: Collection[str] = (),
+    while_cordoned: bool = False,
 ) -> None:
     """Cordon the node, evict its pods within `deadline` seconds, and wait until they are deleted.
 
@@ -98,6 +104,7 @@ async def drain(
     With `steady`, a workload without a budget does not lose all of its pods at once either, see `wait_for_spare`.
     `forcing` is the hint in error messages on how to get `force`.
     With `uid`, another node of the same name is left alone. Pods whose uids are `spared` stay for now.
+    With `while_cordoned`, a refused eviction is not tried again after somebody has uncordoned the node.
 
     Raises:
         Refusal: something would be lost without permission; no pod was evicted.
@@ -126,7 +133,14 @@ async def drain(
         grace=grace,
         steady=steady,
         forcing=forcing,
+        before_retry=partial(_require_cordoned, cluster, node) if while_cordoned else None,
     )
+
+
+async def _require_cordoned(cluster: Cluster, node: str) -> None:
+    found = await cluster.fetch(paths.node(node))
+    if found is not None and not json.loads(found).get("spec", {}).get("unschedulable"):
+        raise Trouble(f"node {node} was uncordoned, so its drain has stopped", where=cluster.name)
 
 
 async def evict_pods(
@@ -140,6 +154,7 @@ async def evict_pods(
     steady: bool,
     forcing: str,
     grace: int | None = None,
+    before_retry: Check | None = None,
 ) -> None:
     """Evict pods as `drain` does, from a node that already accepts no new ones."""
     _report_pods(node_pods, node, report)
@@ -149,7 +164,7 @@ async def evict_pods(
     # Evictions need it, and its import must not count against the deadline.
     await ensure_kubernetes_asyncio()
     async with _deletion_events(cluster, f"spec.nodeName={node}", leaving) as deletions:
-        eviction = _Eviction(cluster, deletions, report, grace)
+        eviction = _Eviction(cluster, deletions, report, grace, before_retry)
         remaining = await eviction.all(leaving, deadline, steady=steady)
         if remaining and not force:
             raise _deadline_error(remaining, node, cluster.name, deadline, forcing)
@@ -217,13 +232,19 @@ class _Eviction:
     """Evicts pods concurrently, as far as their budgets allow, and records why the others remain."""
 
     def __init__(
-        self, cluster: Cluster, deletions: dict[str, asyncio.Event], report: Report, grace: int | None
+        self,
+        cluster: Cluster,
+        deletions: dict[str, asyncio.Event],
+        report: Report,
+        grace: int | None,
+        before_retry: Check | None,
     ) -> None:
+        self._before_retry = before_retry
         self._cluster = cluster
         self._deletions = deletions
         self._report = report
         self._grace = grace
-        self._reasons = dict.fromkeys(deletions, "not deleted yet")
+        self._reasons = dict.fromkeys(deletions, _UNTRIED)
 
     async def all(self, pods: Sequence[PodRow], deadline: float, *, steady: bool) -> list[tuple[PodRow, str]]:
         """Evict the pods; returns those that remain at the deadline, each with the reason."""
@@ -268,6 +289,8 @@ class _Eviction:
         uid, pauses = pod.metadata.uid, Backoff(_FIRST_PAUSE, _LONGEST_PAUSE, 2)
         while not self._deletions[uid].is_set():
             try:
+                if self._before_retry is not None and self._reasons[uid] != _UNTRIED:
+                    await self._before_retry()
                 await self._cluster.evict(pod.metadata.namespace, pod.metadata.name, uid=uid, grace=self._grace)
             except Conflict:
                 # A newer pod has this name, so the old one is deleted; the watch will report it.

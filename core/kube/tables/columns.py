@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from datetime import datetime
+from socket import AF_INET, AF_INET6, inet_pton
 from typing import Any
 
 from core.api.tables import Column, LiveRow, SortKey
@@ -23,6 +24,19 @@ def text(title: str, value: Callable[[Any], str], *, wide: bool = False) -> Colu
         return (0, cell) if cell else _LAST
 
     return Column(title, lambda live, now: value(live.row) or NONE, sort, wide)
+
+
+def address(title: str, value: Callable[[Any], str]) -> Column:
+    """A column with IP addresses; each row has another, and their bytes sort faster than the numbers in a text."""
+
+    def sort(live: LiveRow) -> SortKey:
+        cell = value(live.row)
+        try:
+            return ":" in cell, inet_pton(AF_INET6 if ":" in cell else AF_INET, cell)
+        except (OSError, ValueError):
+            return (2,)
+
+    return Column(title, lambda live, now: value(live.row) or NONE, sort)
 
 
 def number(title: str, value: Callable[[Any], int], *, wide: bool = False) -> Column:

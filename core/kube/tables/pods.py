@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from core.api.tables import Column, Health, LiveRow
+from dataclasses import replace
+
+from core.api.tables import Column, Health, LiveRow, SortKey
 from core.kube.rows import PodRow
 from core.kube.rows.status_text import is_unschedulable, pod_summary, restarts_text
-from core.kube.tables.columns import AGE, LABELS, NAME, NAMESPACE, joined, ratio, text
+from core.kube.tables.columns import AGE, LABELS, NAME, NAMESPACE, address, joined, ratio, text
 
 _TRANSITIONAL = frozenset({"Pending", "ContainerCreating", "PodInitializing", "Terminating", "SchedulingGated"})
 _FINISHED = frozenset({"Succeeded", "Completed"})
@@ -50,14 +52,22 @@ def _restart_count(live: LiveRow, now: float = 0) -> int:
     return pod_summary(live.row).restarts
 
 
+def _missing_first(live: LiveRow) -> SortKey:
+    """The order of `ratio`, from one summary instead of three."""
+    summary = pod_summary(live.row)
+    return summary.ready - summary.total, summary.total
+
+
+_READY = ratio("READY", lambda pod: pod_summary(pod).ready, lambda pod: pod_summary(pod).total)
+
 COLUMNS = (
     NAMESPACE,
     NAME,
-    ratio("READY", lambda pod: pod_summary(pod).ready, lambda pod: pod_summary(pod).total),
+    replace(_READY, sort=_missing_first),
     text("STATUS", lambda pod: pod_summary(pod).status),
-    Column("RESTARTS", _restarts, lambda live: (_restart_count(live),), ages=True, amount=_restart_count),
+    Column("RESTARTS", _restarts, lambda live: (pod_summary(live.row).restarts,), ages=True, amount=_restart_count),
     AGE,
-    text("IP", lambda pod: str(pod.status.pod_ip)),
+    address("IP", lambda pod: str(pod.status.pod_ip)),
     text("NODE", lambda pod: str(pod.spec.node_name)),
     text("IMAGES", images, wide=True),
     LABELS,

@@ -170,6 +170,7 @@ async def _drain(operation: Operation) -> str:
         empty=bool(operation.arguments.get("delete-emptydir-data")),
         grace=operation.number("grace"),
         uid=operation.target.uid,
+        while_cordoned=True,
     )
     return f"node {operation.target.name} is drained"
 

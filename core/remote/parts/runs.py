@@ -5,8 +5,10 @@ from __future__ import annotations
 import builtins
 from collections.abc import AsyncGenerator, Awaitable, Callable, Collection, Mapping, Sequence
 from contextlib import aclosing
+from dataclasses import replace
 from functools import partial
 
+from core.api.home.documents import DocumentState
 from core.api.home.foreground import Outcome
 from core.api.home.maintenance import Destination, Retention
 from core.api.home.plans import Plan
@@ -15,12 +17,15 @@ from core.api.home.prompts import Prompts
 from core.api.home.runs import DeployedVersion, PlanStep, Preview, RunRecord
 from core.api.status import DeploymentStatus, EnvironmentStatus, ReportLine
 from core.api.team.tasks import StoredPlan
+from core.backend.documents.drafts import refusing_mistakes
+from core.backend.runs.preview import preview_of
 from core.engine.consent import CONSENT_NOT_REQUIRED, Consent, NotAccepted
 from core.engine.events import Event, decode
 from core.engine.step import Loss
 from core.remote.client import Client, path_of
 from core.remote.guardrails import refuse_guarded
 from core.remote.tasks import Tasks
+from core.store.documents import parse_stored
 from core.support.errors import NotFound, Refusal
 
 
@@ -70,8 +75,17 @@ class ServerRuns:
     async def list(self, environment: str) -> builtins.list[DeploymentStatus]:
         return await self._client.get(path_of(environment, "runs"), list[DeploymentStatus])
 
-    async def preview(self, environment: str) -> Preview:
-        return await self._client.get(path_of(environment, "preview"), Preview)
+    async def preview(self, environment: str, document: str | None = None) -> Preview:
+        if document is None:
+            return await self._client.get(path_of(environment, "preview"), Preview)
+        # Read first, because the plan of an unknown environment would create it.
+        state = await self._client.get(path_of(environment, "document"), DocumentState)
+        request = {"document": {"text": document, "keep_counts": False}}
+        with refusing_mistakes():
+            plan = await self._client.post(path_of(environment, "plans"), StoredPlan, request)
+        deployed = parse_stored(state.deployed, environment) if state.deployed else None
+        preview = preview_of(parse_stored(document, environment), deployed, plan.steps, simulated=plan.simulated)
+        return replace(preview, notes=state.notes)
 
     async def events(self, environment: str) -> AsyncGenerator[Event]:
         async with aclosing(self._client.resumed_events(path_of(environment, "live-run"))) as events:

@@ -8,6 +8,7 @@ import os
 import sys
 import traceback
 from collections.abc import Sequence
+from itertools import groupby
 from pathlib import Path
 from random import Random
 from typing import Any
@@ -18,8 +19,9 @@ from textual.pilot import Pilot
 
 from core.simulator.client import Client
 from tests.simulator.home import Home, document, home_at
-from tests.simulator.random_keys.keys import SIZES, draw_keys, draw_pause
+from tests.simulator.random_keys.keys import READ, SIZES, draw_keys, draw_pause
 from tests.simulator.random_keys.observer import BUG, ObservedApp
+from tests.simulator.random_keys.rules import focus_fault
 from tests.tui.snapshots import screen_text
 from tui.dialogs.confirm import ConfirmScreen
 from tui.key_names import key_name
@@ -47,6 +49,10 @@ _ROUND = 100
 """Keys after which Escape must lead home, and something breaks."""
 
 _MAX_ESCAPES = 60
+_PATIENCE = 100
+"""Tenths of a second for which the user waits for a plan."""
+
+_PLANNING = "comparing the machines"
 _STALL_SECONDS = 120
 
 
@@ -63,10 +69,30 @@ class Session:
             await simulator.request("inject", dict[str, Any], environment="lab", **fault)
             while len(self.typed) < end:
                 offered = [offer.action for offer in self._app.main.actions.offers if not offer.refusal]
-                self.typed += (keys := draw_keys(self._random, offered))
-                await self._press(keys, draw_pause(self._random))
+                for reads, keys in groupby(draw_keys(self._random, offered), READ.__eq__):
+                    await (self._read() if reads else self._type(list(keys)))
             await self._go_home()
             await self._pilot.resize_terminal(*self._random.choice(SIZES))
+
+    async def _type(self, keys: Sequence[str]) -> None:
+        self.typed += keys
+        await self._press(keys, pause := draw_pause(self._random))
+        if pause:
+            await self._require_focus()
+
+    async def _read(self) -> None:
+        for _ in range(_PATIENCE):
+            await self._press([], 0.1)
+            if _PLANNING not in screen_text(self._app):
+                return
+
+    async def _require_focus(self) -> None:
+        """The focus may be on its way, but must arrive without another key."""
+        for _ in range(_PATIENCE):
+            if not (fault := focus_fault(self._app.main)):
+                return
+            await asyncio.sleep(0.1)
+        raise AssertionError(fault)
 
     async def _press(self, keys: Sequence[str], pause: float) -> None:
         """Send keys as a terminal does; before a pause, the console catches up."""

@@ -22,7 +22,11 @@ _CHANGED = ("deployments all", "services all", "configmaps all", "nodes")
 _CHANGES = (("plus",), ("C", "y"), ("number_sign", *"tier=web", "enter"), ("delete", "tab", "enter"))
 _UNDOS = (("ctrl+u", "y"), ("ctrl+u", "y"), ("J", "u", "y"))
 _WORDS = ("lab", "web", "2", "0", "[red]", "(", "a|b", "cpu>1", "日本", "ж")
+_PLANNING_KEYS = ("D", "P", "U", "equals_sign", "plus", "minus")
 _PAUSES = (0, 0, 0, 0.002, 0.01, 0.05, 0.2)
+
+READ = ""
+"""Stands between keys where the user waits for a plan."""
 
 SIZES = ((80, 24), (80, 24), (110, 28), (160, 45), (30, 8))
 
@@ -33,6 +37,8 @@ def draw_keys(random: Random, offered: Sequence[Action]) -> list[str]:
     actions = random.choice([ALL_ACTIONS, offered, changing]) or ALL_ACTIONS
     action = actions[int(random.random() * len(actions))]
     answer = random.choice([["y"], ["enter"], ["tab", "enter"], [*random.choice(_WORDS), "enter"]])
+    first, second = (["colon", *kind, "enter"] for kind in random.choices(_KINDS, k=2))
+    opening = [action.key] if action.key else ["ctrl+p", *action.id, "enter"]
     weighted = [
         (30, [random.choice(_BOUND)]),
         (20, [random.choice(_OFTEN)]),
@@ -40,7 +46,10 @@ def draw_keys(random: Random, offered: Sequence[Action]) -> list[str]:
         (5, random.choices(string.ascii_letters + string.punctuation, k=3)),
         (12, [action.key or "plus", *answer] * random.randint(1, 2)),
         (6, answer),
-        (4, ["colon", *random.choice(_KINDS), "enter"]),
+        (5, [*opening, READ, *answer, READ, random.choice(["escape", "D"])]),
+        (2, [random.choice(_PLANNING_KEYS), "enter", READ, random.choice(["escape", "D", "y"])]),
+        (3, first),
+        (2, [*first, random.choice(_OFTEN), *second]),
         (3, ["colon", *random.choice(list(COMMANDS)), "enter"]),
         (3, ["ctrl+p", *action.id, "enter", *answer]),
         (3, ["escape"] * 3),

@@ -15,14 +15,16 @@ from textual.worker import Worker, get_current_worker
 
 from core.api.backend import ConsoleApi
 from core.api.objects import Target
+from tests.simulator.random_keys.rules import PlanRules, target_fault
 from tests.simulator.random_keys.undoing import UndoObserver
 from tests.tui.driving import text_of
 from tui.app import GondolierApp
 from tui.dialogs.questions import UNCONFIRMED
 from tui.start import connect
-from tui.state.console_actions import Offer
+from tui.state.console_actions import Offer, find_offer
 from tui.state.shared import describe_error
 from tui.widgets.line_view import LineView
+from tui.widgets.text import plain
 
 BUG = "this is a bug"
 
@@ -37,6 +39,8 @@ class ObservedApp(GondolierApp):
         self._closed_texts: WeakKeyDictionary[Screen[Any], str] = WeakKeyDictionary()
         self._questions: WeakKeyDictionary[Worker[Any], str] = WeakKeyDictionary()
         self._palette_text = ""
+        self._plan_rules = PlanRules(self, lambda: self._questions.get(get_current_worker(), ""), self.faults)
+        _call_before(self.main.actions, "act", self._check_target)
         _call_before(self.main.actions, "start", self._check_unconfirmed)
         for module in list(sys.modules.values()):
             if vars(module).get("describe_error") is describe_error and module.__name__.startswith("tui."):
@@ -56,6 +60,7 @@ class ObservedApp(GondolierApp):
     async def push_screen_wait(self, screen: Any, **options: Any) -> Any:
         answer, worker = await super().push_screen_wait(screen, **options), get_current_worker()
         self._questions[worker] = self._questions.get(worker, "") + self._closed_texts[screen]
+        self._plan_rules.closed(type(screen).__name__, answer)
         return answer
 
     async def _connect(self) -> ConsoleApi:
@@ -66,7 +71,13 @@ class ObservedApp(GondolierApp):
         for action in ("destroy", "abandon"):
             _call_before(backend.runs, action, lambda name, action=action: self._check_asked(action, [name]))
         UndoObserver(backend, self.faults, self.counts)
+        self._plan_rules.observe(backend)
         return backend
+
+    def _check_target(self, name: str, *_: object) -> None:
+        offer = find_offer(self.main.actions.offers, name)
+        if offer is not None and (fault := target_fault(self.main, offer)):
+            self.faults.append(fault)
 
     def _check_error(self, error: Exception) -> None:
         if BUG in describe_error(error):
@@ -99,7 +110,7 @@ class ObservedApp(GondolierApp):
 def _text_of(screen: Screen[Any]) -> str:
     """The titles and first lines of a screen, without the white space of their wrapping."""
     titles = [str(widget.border_title or "") for widget in screen.query("*")]
-    lines = [text_of(view) for view in screen.query(LineView) if view.line_count < 200]
+    lines = [plain(view.line_at(at)) for view in screen.query(LineView) for at in range(min(view.line_count, 200))]
     return "".join("".join([*titles, *lines]).split())
 
 

@@ -18,14 +18,14 @@ from tui.state.console_actions import Permissions, describe_objects, offer_for
 pytestmark = pytest.mark.usefixtures("live_objects")
 
 
-async def test_the_worker_that_goes_is_the_plans_and_not_the_selected_one(console: Open, fake: FakeBackend) -> None:
+async def test_the_worker_that_goes_is_the_plans(console: Open, fake: FakeBackend) -> None:
     changes = tuple(PlanChange("delete", f"{noun} kube-3", False, ()) for noun in ("machine", "etcd member"))
     fake.runs.plan = Preview("lab", (PlanStep("alpha/kube-3/delete", "alpha", "kube-3", "delete", "", "", changes),))
     async with console() as driven:
-        await driven.select("lab", "alpha", "workers", "kube-2")
+        await driven.select("lab", "alpha", "workers")
         await driven.press("minus")
         text = await dialog(driven)
-    assert "kube-3 will be drained and removed.\nPods on kube-3: " in text
+    assert "Removes   1 machine (kube-3)" in text and "Pods on kube-3: " in text
     assert "etcd will run on kube-1, kube-2, and tolerate the loss of none." in " ".join(text.split())
     assert "web-6c9f7d4b5-k8wzn" in text
     assert "spec.nodeName=kube-3" in str(fake.live.called("listing"))
@@ -37,7 +37,7 @@ async def test_without_a_plan_the_question_says_so(console: Open, fake: FakeBack
     async with console() as driven:
         await driven.select("lab", "alpha")
         await driven.press("minus")
-        assert "Which machine is removed is unknown: no answer" in await dialog(driven)
+        assert "What it would do is unknown: no answer" in await dialog(driven)
 
 
 def test_marked_objects_are_counted_by_kind_and_told_from_others() -> None:

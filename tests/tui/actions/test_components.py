@@ -46,7 +46,7 @@ async def test_an_upgrade_joins_a_draft_only_after_a_question(console: Open, fak
         assert fake.documents.states["lab"].draft == draft
         await answer(driven, ConfirmScreen, "y")
         await answer(driven, PlanScreen)
-    assert fake.documents.states["lab"].draft == draft.replace("1.36", "1.37")
+    assert (fake.documents.states["lab"].draft, fake.runs.previewed) == (draft, draft.replace("1.36", "1.37"))
     assert not fake.called("deploy")
 
 
@@ -58,7 +58,7 @@ async def test_a_lower_count_names_its_machines_and_asks_for_its_losses(console:
         await driven.select(*CLUSTER.line)
         await driven.press("=")
         await answer(driven, AskScreen, "0", "enter", "backspace", "1", "enter")
-        assert "Removes 2 machines (kube-3, kube-4)" in await dialog(driven)
+        assert "Removes   2 machines (kube-3, kube-4)" in await dialog(driven)
         await answer(driven, ConfirmScreen, "y")
         await answer(driven, AskScreen, *"data", "enter")
         await driven.until(lambda: ("set_count", "lab", "alpha", "set-workers", 1, "data") in fake.calls)

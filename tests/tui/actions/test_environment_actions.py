@@ -26,9 +26,9 @@ async def test_deploy_confirms_then_deploys_and_shows_the_report(
         await driven.press("D")
         text = await dialog(driven)
         assert "gondolier deploy lab" in text
-        assert "▸ y Deploy" in text
+        assert "Creates   1 machine (kube-5)" in text
         assert not fake.called("deploy")
-        await driven.press("enter")
+        await driven.press("y")
         await driven.until(lambda: fake.called("deploy") == [("deploy", "lab")])
         await driven.until(lambda: "81 % of the leader" in driven.content)
         assert "Deployment 7" in driven.content
@@ -51,7 +51,7 @@ async def test_a_declined_confirmation_changes_nothing(console: Open, fake: Fake
         (ALPHA, "+", "alpha", "scale-workers-up"),
         (ALPHA, "-", "alpha", "scale-workers-down"),
         (("lab", "alpha", "workers"), "+", "alpha", "scale-workers-up"),
-        (("lab", "alpha", "workers", "kube-3"), "-", "alpha", "scale-workers-down"),
+        (("lab", "alpha", "workers", "kube-3"), "-", "alpha/kube-3", "remove-node"),
         (("lab", "alpha", "gateways"), "+", "alpha", "scale-gateways-up"),
         (WEB, "+", "web", "scale-pod-up"),
         (WEB, "-", "web", "scale-pod-down"),
@@ -120,7 +120,7 @@ async def test_the_key_of_a_refused_action_reports_the_reason(console: Open, fak
     fake.statuses["lab"] = lab(workers=5)
     async with console((160, 45)) as driven:
         await driven.select(*ALPHA)
-        assert "(+) Add a worker" in driven.keys
+        assert "Add a worker" not in driven.keys
         await driven.press("+")
         await driven.until(lambda: "maximum of 5 reached – raise `workers.max`" in driven.notice)
         assert isinstance(driven.app.screen, MainScreen)

@@ -109,9 +109,9 @@ def count(fake: FakeBackend, case: Case) -> int:
 
 
 def hint(action: Action) -> str:
-    """The text of a refused action's key in the key line."""
+    """The text of an action's key in the key line."""
     key = "del" if action.key == "delete" else action.key
-    return f"({key}) {action.title.partition(':')[0]}"
+    return f" {key} {action.title.partition(':')[0]}"
 
 
 def is_refusable(action: Action) -> bool:
@@ -195,7 +195,7 @@ _GROUPS = [list(cases) for _, cases in groupby(_REFUSED, _group)]
 
 
 @pytest.mark.parametrize("cases", _GROUPS, ids=lambda cases: "+".join(case.action for case in cases))
-async def test_a_refused_action_is_dimmed_and_shows_the_reason(
+async def test_a_refused_action_is_left_out_of_the_keys_and_shows_the_reason(
     console: Open, fake: FakeBackend, cases: Sequence[Case]
 ) -> None:
     first = cases[0].refused
@@ -212,7 +212,7 @@ async def test_a_refused_action_is_dimmed_and_shows_the_reason(
 
 
 async def assert_refused(driven: Driven, action: Action, expected_reason: str) -> None:
-    """The key is dimmed and reports the reason; without a key, the action is in the help but not in the palette."""
+    """The key is not listed and reports the reason; without a key, the action is in the help but not in the palette."""
     if action.key is None:
         hits = find_entries(list(palette_entries(driven.main)), "")
         assert hits
@@ -220,13 +220,13 @@ async def assert_refused(driven: Driven, action: Action, expected_reason: str) -
         await driven.press("question_mark")
         await driven.until(lambda: isinstance(driven.app.screen, HelpScreen))
         help_text = " ".join(text_of(driven.app.screen.query_one(LineView)).split())
-        _, separator, reason = help_text.partition(f"(ctrl+p) {action.title}: not available, ")
+        _, separator, reason = help_text.partition(f"(ctrl+p) {action.title}: ")
         assert separator
         assert expected_reason in reason.partition(" (ctrl+p) ")[0]
         await driven.press("escape")
         await driven.until(lambda: isinstance(driven.app.screen, MainScreen))
         return
-    await driven.until(lambda: hint(action) in driven.keys)
+    await driven.until(lambda: hint(action) not in driven.keys)
     await driven.press(action.key)
     await driven.until(lambda: driven.notice.startswith(f"{action.title}: ") and expected_reason in driven.notice)
     assert isinstance(driven.app.screen, MainScreen)

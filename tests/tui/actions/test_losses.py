@@ -62,7 +62,7 @@ async def test_without_the_names_nothing_starts(console: Open, fake: FakeBackend
     async with console() as driven:
         await driven.press("D")
         await dialog(driven)
-        await driven.press("enter")
+        await driven.press("y")
         await loss_question_text(driven)
         await driven.press("enter", "escape")
         await driven.until(lambda: isinstance(driven.app.screen, MainScreen))

@@ -50,6 +50,7 @@ def pod(
     labels: Mapping[str, str] | None = None,
     cluster: ClusterRef = ALPHA,
     version: int = 1,
+    address: str = "10.1.2.3",
 ) -> LiveRow:
     """A pod with one container; its last restart was `restarted` seconds before noon."""
     ready = phase == "Running"
@@ -75,7 +76,7 @@ def pod(
             },
             "status": {
                 "phase": "Running" if phase not in ("Pending", "Succeeded") else phase,
-                "podIP": "10.1.2.3",
+                "podIP": address,
                 "containerStatuses": [container | {"image": "nginx:1.29"}],
             },
         },

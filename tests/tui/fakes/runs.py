@@ -19,6 +19,7 @@ class FakeRuns:
     """Implements `RunsApi`; `happened` are past events of the live run, `coming` future ones; None ends them."""
 
     plan: Preview = field(default_factory=lambda: Preview("lab", ()))
+    previewed: str | None = None
     happened: builtins.list[Event] = field(default_factory=builtins.list)
     coming: asyncio.Queue[Event | None] = field(default_factory=asyncio.Queue)
     records: dict[int, RunRecord] = field(default_factory=dict)
@@ -71,8 +72,9 @@ class FakeRuns:
         self.require(environment)
         return self.deployed
 
-    async def preview(self, environment: str) -> Preview:
+    async def preview(self, environment: str, document: str | None = None) -> Preview:
         self._call("preview", environment)
+        self.previewed = document
         self.require(environment)
         return self.plan
 

@@ -27,7 +27,7 @@ async def test_a_wide_screen_shows_tree_and_overview_side_by_side(console: Open)
         assert "workers 3/3" in driven.tree
         tree, pane = driven.main.environments.region, driven.main.pane.region
         assert 0 < tree.right <= pane.x < pane.right
-        assert "lab: down" in driven.content
+        assert "lab: queue failed" in driven.content
 
 
 async def test_a_narrow_screen_shows_one_pane_at_a_time(console: Open) -> None:

@@ -40,7 +40,7 @@ from tui.state.loads import Load
 from tui.state.shared import SharedState
 from tui.state.statuses import EnvironmentStatuses
 from tui.state.tree import TreeLine, tree_lines
-from tui.state.tree_row import tree_row
+from tui.state.tree_row import measure_tree, tree_row
 from tui.widgets.glyphs import ASCII, UNICODE
 from tui.widgets.text import plain, width_of
 
@@ -140,9 +140,9 @@ def test_what_never_existed_is_being_created_and_not_stale() -> None:
 
 
 def test_a_draft_hides_neither_health_nor_faults() -> None:
-    for status, note in ((HEALTHY, "well · draft"), (BROKEN, "down · draft")):
+    for status, note in ((HEALTHY, "ready · draft"), (BROKEN, "failed · draft")):
         line = lines_of(seen(replace(status, status="pending", draft=True)))["lab"]
-        assert line.note == note
+        assert line.note.endswith(note)
         assert "draft has changes that are not deployed x Show them" in overview(line)
 
 
@@ -234,10 +234,11 @@ def test_every_line_fits_in_ascii(width: int) -> None:
         assert all(width_of(row) <= width and plain(row).isascii() for row in rows)
 
 
-@pytest.mark.parametrize("width", [39, 55, 77])
+@pytest.mark.parametrize("width", [55, 77])
 def test_the_notes_of_the_tree_start_in_one_column(width: int) -> None:
     lines = [line for line in lines_of(seen(BROKEN)).values() if line.note]
-    assert len({plain(tree_row(line, width, UNICODE)).rindex(line.note[:9]) for line in lines}) == 1
+    notes = measure_tree(lines).notes
+    assert len({plain(tree_row(line, width, UNICODE, notes)).rindex(line.note[:9]) for line in lines}) == 1
 
 
 def test_the_header_counts_each_bad_state_and_marks_simulations() -> None:

@@ -58,9 +58,9 @@ def test_a_pool_is_a_group_of_its_own_and_its_actions_name_it() -> None:
     assert [machine.selection(subject).place for subject in machine.subjects] == ["alpha/kube-4", "alpha/gpu", ""]
 
 
-def test_a_ready_environment_with_a_failed_component_is_down() -> None:
+def test_a_ready_environment_with_a_failed_component_names_it() -> None:
     assert lines_of(lab())["lab"].state == "failed"
-    assert lines_of(lab())["lab"].note == "down"
+    assert lines_of(lab())["lab"].note == "queue failed"
     assert lines_of(replace(lab(), components=(alpha(), web())))["lab"].state == "ready"
 
 
@@ -146,14 +146,15 @@ def test_a_row_fits_the_tree_and_marks_truncated_text() -> None:
 
 def test_a_draft_does_not_change_the_live_state() -> None:
     lines = lines_of(replace(lab("pending"), draft=True))
-    assert (lines["lab"].note, lines["lab"].state) == ("down · draft", "failed")
+    assert (lines["lab"].note, lines["lab"].state) == ("queue failed · draft", "failed")
     assert lines["queue"].state == "failed", "not only planned"
     assert lines_of(replace(lab("pending"), deployed=False))["lab"].state == "planned"
 
 
 def test_a_narrow_tree_keeps_the_name_of_a_group_and_its_note() -> None:
-    line = replace(lines_of(lab())["control-plane"], note="1 not ready")
-    assert "control plane 1/1 1 not ready" in plain(tree_row(line, 42, UNICODE))
+    line = replace(lines_of(lab())["control-plane"], note="1 not ready", state="degraded")
+    assert "control plane 1/1 1 not ready" in plain(tree_row(line, 37, UNICODE))
+    assert "10.7" not in plain(tree_row(lines_of(lab())["kube-1"], 37, UNICODE)), "a detail goes"
     assert "…" in plain(tree_row(line, 30, UNICODE))
 
 

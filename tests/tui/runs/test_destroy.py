@@ -65,7 +65,7 @@ async def test_the_end_of_a_destruction_is_reported(console: Open, fake: FakeBac
         await driven.until(lambda: driven.is_selected(("lab",)))
         del fake.statuses["lab"]
         await driven.press("f5")
-        await driven.until(lambda: driven.notice == "lab was destroyed; press J for the journal")
+        await driven.until(lambda: driven.notice == "lab was destroyed; :trash has its keys, J the journal")
         assert driven.is_selected(("shop-prod",))
 
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from core.support.errors import Unreachable
@@ -67,6 +69,7 @@ async def test_a_failed_plan_shows_the_reason(console: Open, fake: FakeBackend) 
 @pytest.mark.parametrize("key", ["P", "D"])
 async def test_a_stale_draft_must_be_resolved_before_deployment(console: Open, fake: FakeBackend, key: str) -> None:
     fake.documents.draft("mine\n", base=1, version=2)
+    fake.documents.states["lab"] = replace(fake.documents.states["lab"], deployed="theirs\n")
     async with console() as driven:
         await driven.press(key)
         text = await wait_for_text(driven, ConflictScreen, "#sides", "is based on version")

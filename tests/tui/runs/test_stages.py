@@ -139,7 +139,14 @@ def test_each_part_of_a_rotation_goes_through_the_stages_again() -> None:
     run.apply([finished("kube-5", "etcd"), StageStarted(time=NOON, stage=2, stages=3, steps=STEPS)])
     assert plain(run_heading("lab", run, PANE_WIDTH, NOON, UNICODE)[1]).endswith("0 of 39 steps, part 2 of 3")
     run.apply(finished(step.target, step.phase, "unchanged") for step in STEPS)
-    assert stages(run)[1:3] == ["▸ ● etcd 3 of 3 steps 0:00:07", "▸ ● control plane 5 of 5 steps unchanged"]
+    assert stages(run) == ["▸ ● etcd 3 of 3 steps 0:00:07"], "stages that did nothing are left out"
+
+
+def test_a_run_that_did_nothing_says_so_instead_of_its_stages() -> None:
+    run = RunView(RUN)
+    run.apply([StageStarted(time=NOON, stage=1, stages=1, steps=STEPS)])
+    run.apply(finished(step.target, step.phase, "unchanged") for step in STEPS)
+    assert stages(run) == ["● nothing had to change"]
 
 
 def test_a_run_says_what_it_waits_for_and_for_how_long() -> None:

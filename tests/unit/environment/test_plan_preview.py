@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from core.api.home.runs import PlanStep
+from core.backend.runs.plan_steps import plan_steps
 from core.backend.runs.preview import estimate, preview_of
 from core.engine.plan import PlannedStep
 from core.engine.step import Change, Report, Step
@@ -47,7 +48,7 @@ def test_machines_are_worked_on_beside_each_other() -> None:
 
 def test_the_votes_before_and_after_are_told() -> None:
     steps = [planned("x", "kube-5", Phase.CREATE, CREATE)]
-    preview = preview_of(environment(4), environment(2), steps, {"create": 3.0}, simulated=True)
+    preview = preview_of(environment(4), environment(2), plan_steps(steps, {"create": 3.0}), simulated=True)
     quorum = preview.quorums[0]
     assert (quorum.voters_before, quorum.voters_after, quorum.tolerates_before, quorum.tolerates_after) == (3, 5, 1, 2)
     assert quorum.joining == ("kube-4", "kube-5")
@@ -62,7 +63,7 @@ def test_a_smaller_quorum_and_what_could_not_be_seen_are_risks() -> None:
         planned("y", "kube-2", Phase.ETCD, trouble="no answer"),
         planned("z", "kube-3", Phase.ETCD),
     ]
-    preview = preview_of(environment(1), environment(4), steps, {}, simulated=False)
+    preview = preview_of(environment(1), environment(4), plan_steps(steps, {}), simulated=False)
     assert [step.id for step in preview.steps] == ["x", "y"]
     assert preview.risks == (
         "etcd of alpha will tolerate the loss of 1, not of 2",
@@ -73,12 +74,14 @@ def test_a_smaller_quorum_and_what_could_not_be_seen_are_risks() -> None:
 
 def test_a_step_s_advice_is_a_risk() -> None:
     step = replace(planned("x", "alpha", Phase.PREPARE_UPGRADE, CREATE), advice=("an API ends",))
-    preview = preview_of(environment(2), environment(2), [step], {}, simulated=False)
+    preview = preview_of(environment(2), environment(2), plan_steps([step], {}), simulated=False)
     assert preview.risks == ("an API ends",)
 
 
 def test_a_secret_s_difference_is_never_told() -> None:
     secret = Change("create", "token", before="", after="very secret", secret=True)
-    preview = preview_of(environment(2), None, [planned("x", "kube-1", Phase.AUTHORITIES, secret)], {}, simulated=False)
+    preview = preview_of(
+        environment(2), None, plan_steps([planned("x", "kube-1", Phase.AUTHORITIES, secret)], {}), simulated=False
+    )
     assert preview.steps[0].changes[0].diff == ()
     assert preview.quorums[0].voters_before == 0

@@ -103,6 +103,20 @@ async def test_an_eviction_is_retried_until_the_budget_allows_it(api: FakeApi, c
     assert len(api.asked("POST", "/eviction")) == 4
 
 
+async def test_a_waiting_drain_stops_when_its_node_is_uncordoned(api: FakeApi, cluster: Cluster, report: Lines) -> None:
+    api.put(f"{PODS}/web", pod("web"))
+    api.budgets["web"] = "The disruption budget web-budget needs 2 healthy pods and has 2 currently"
+
+    def uncordon_at_the_first_refusal(text: str, level: Level = "info") -> None:
+        if level == "warning":
+            api.objects[NODE]["spec"].clear()
+            api.budgets.clear()
+
+    with pytest.raises(Trouble, match="was uncordoned, so its drain has stopped"):
+        await drain(cluster, "kube-2", uncordon_at_the_first_refusal, while_cordoned=True)
+    assert f"{PODS}/web" in api.objects
+
+
 async def test_a_blocked_drain_names_pod_and_budget(
     api: FakeApi, cluster: Cluster, report: Lines, deadline: float
 ) -> None:

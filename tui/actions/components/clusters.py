@@ -1,4 +1,4 @@
-"""Upgrades a cluster, or sets its control plane count: each changes a field of the draft and shows the plan."""
+"""Upgrades a cluster, or sets its control plane count: each shows the plan of the document with one field changed."""
 
 from __future__ import annotations
 
@@ -7,8 +7,7 @@ from collections.abc import Iterator, Sequence
 from core.api.home.versions import ClusterVersions, KnownVersions
 from core.model.parsing.editing import with_value
 from core.model.schema.versions import minor_of
-from core.support.errors import Refusal
-from tui.actions.drafts import deploy_from_plan, resolve_stale_draft, show_saved_draft
+from tui.actions.drafts import deploy_from_plan, resolve_stale_draft
 from tui.actions.main_view import MainView
 from tui.dialogs.choose import Choice, ChooseScreen
 from tui.dialogs.confirm import ConfirmScreen
@@ -68,26 +67,17 @@ async def set_control_planes(screen: MainView, offer: Offer) -> None:
 
 
 async def _plan_with(screen: MainView, environment: str, cluster: str, path: Sequence[str], value: str | int) -> None:
-    """Set a value in the draft, and show the plan.
-
-    The draft's other changes are neither lost nor deployed without asking.
-    """
+    """Show the plan of the document with another value; the draft's changes are not deployed without asking."""
     if not await resolve_stale_draft(screen, environment):
         return
-    documents = screen.shared.backend().documents
-    state, change = await documents.state(environment), f"{'.'.join(path)} {value} of {cluster}"
-    text, alone = (with_value(base, cluster, path, value) for base in (state.text, state.deployed or state.text))
-    if text != alone and not await screen.app.push_screen_wait(
-        ConfirmScreen(screen.shared, _joining(environment, change))
-    ):
-        return
-    if (await documents.state(environment)).text != state.text:
-        raise Refusal("its document has changed meanwhile", where=environment, fix="try again")
-    if text == state.text:
-        await deploy_from_plan(screen, environment)
-    else:
-        await documents.save(text, base=state.version)
-        await show_saved_draft(screen, environment, f"{change} is in the draft", plan=True)
+    state = await screen.shared.backend().documents.state(environment)
+
+    def change(text: str) -> str:
+        return with_value(text, cluster, path, value)
+
+    joining = ConfirmScreen(screen.shared, _joining(environment, f"{'.'.join(path)} {value} of {cluster}"))
+    if change(state.text) == change(state.deployed or state.text) or await screen.app.push_screen_wait(joining):
+        await deploy_from_plan(screen, environment, change)
 
 
 def _joining(environment: str, change: str) -> Question:
@@ -95,4 +85,4 @@ def _joining(environment: str, change: str) -> Question:
         (f"Your draft has other changes. They would be deployed together with {change}.", "warn"),
         ("The plan shows them all. To keep them apart, first deploy or discard the draft.", "text"),
     ]
-    return Question(f"Add to the draft of {environment}?", sentences, "Add and show the plan")
+    return Question(f"Plan it with the draft of {environment}?", sentences, "Show the plan")

@@ -9,18 +9,16 @@ from core.actions import action
 from core.actions.declared import SCALING_OF
 from core.api.home.losses import names_to_accept
 from core.api.home.runs import PlanStep
-from core.progress.plan_summary import NOTHING, plan_summary
 from core.support.errors import Refusal
 from tui.actions.consent import accept_losses
 from tui.actions.main_view import MainView
+from tui.actions.run_question import confirm_run, with_plan
 from tui.dialogs.ask import AskScreen
-from tui.dialogs.confirm import ConfirmScreen
 from tui.dialogs.form import Field
 from tui.dialogs.question import Question
 from tui.state.console_actions import Offer
 from tui.widgets.background_work import show_wait
 from tui.widgets.messages import Notice
-from tui.widgets.text import Tone
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,11 +62,19 @@ def _count_of(offer: Offer) -> _Count:
 async def _scale(screen: MainView, offer: Offer, count: _Count, wanted: int) -> None:
     runs, environment = screen.shared.backend().runs, offer.selection.environment.environment
     order = environment, offer.selection.place, offer.action.id, wanted
-    steps = await _checked_steps(screen, offer, wanted, "up" if wanted > count.present else "down")
+    steps: list[PlanStep] = []
+
+    async def planned() -> Question:
+        steps.extend(await _checked_steps(screen, offer, wanted, "up" if wanted > count.present else "down"))
+        change = f"{count.noun}: {count.present} now, then {wanted}"
+        asked = Question(offer.title, [(change, "strong")], f"Scale to {wanted}", defaults_to_no=wanted < count.present)
+        return with_plan(asked, steps)
+
+    if not await confirm_run(screen, offer.title, planned):
+        return
     losses = [loss for step in steps for loss in step.losses]
-    confirmation = ConfirmScreen(screen.shared, _question(offer, count, wanted, steps))
-    if await screen.app.push_screen_wait(confirmation) and await accept_losses(screen, environment, losses):
-        show_wait(f"{environment}: starting the run")
+    if await accept_losses(screen, environment, losses):
+        show_wait(f"{environment}: starting the run", can_cancel=False)
         await runs.set_count(*order, names_to_accept(losses))
         await screen.show_run(environment)
 
@@ -81,19 +87,9 @@ async def _checked_steps(screen: MainView, offer: Offer, wanted: int, direction:
     selection, name = offer.selection, offer.action.id
     if reason := action(f"{SCALING_OF[name]}-{direction}").refusal(selection):
         raise Refusal(reason)
-    show_wait(f"{offer.target}: planning")
     steps = await screen.shared.backend().runs.action_steps(
         selection.environment.environment, selection.place, name, wanted
     )
     if refused := [step.trouble for step in steps if step.refused]:
         raise Refusal(refused[0])
     return steps
-
-
-def _question(offer: Offer, count: _Count, wanted: int, steps: Sequence[PlanStep]) -> Question:
-    sentences: list[tuple[str, Tone]] = [(f"{count.noun}: {count.present} now, then {wanted}", "strong")]
-    for verb, phrase in plan_summary(steps).items():
-        if phrase != NOTHING:
-            sentences.append((f"{verb} {phrase}.", "text" if verb in ("Creates", "Changes") else "warn"))
-    sentences += ((advice, "warn") for step in steps for advice in step.advice)
-    return Question(offer.title, sentences, f"Scale to {wanted}", defaults_to_no=wanted < count.present)

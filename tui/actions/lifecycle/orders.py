@@ -59,7 +59,7 @@ async def run_order(screen: MainView, title: str, environment: str, order: Order
     Raises:
         Trouble: the run could not begin.
     """
-    show_wait(f"{environment}: starting the run")
+    show_wait(f"{environment}: starting the run", can_cancel=False)
     progress, errors = _start(screen, title, environment, order)
     await progress.begun.wait()
     for error in errors:

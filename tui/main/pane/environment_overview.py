@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 
 from core.api.data_ages import age_of_copy, data_title
@@ -69,9 +70,8 @@ def _address_rows(line: TreeLine, readings: Readings, hints: Hints) -> Iterator[
     yield from (_address_row(line, port, width) for port in shown)
     if not ports:
         yield Row("", (Span(no_endpoints(line), "dim"),))
-    elif key := hints.binding("pane.endpoints", "")[:1]:
-        purpose = f"for all {len(ports)} ports" if shown != ports else "for the tab that opens and copies them"
-        yield Row("", (Span("press ", "dim"), *key, Span(f" {purpose}", "dim")))
+    elif shown != ports and (key := hints.binding("pane.endpoints", "")[:1]):
+        yield Row("", (Span("press ", "dim"), *key, Span(f" for all {len(ports)} ports", "dim")))
 
 
 def _address_row(line: TreeLine, port: Sequence[EndpointStatus], width: int) -> Row:
@@ -96,7 +96,8 @@ def _upkeep_rows(line: TreeLine, readings: Readings, hints: Hints, now: float) -
     )
     yield from _data_rows(line, now)
     for condition in environment.conditions:
-        yield Row(condition.type, condition.message, "ready" if condition.status == "True" else "degraded")
+        label = re.sub("(?<=[a-z])(?=[A-Z])", " ", condition.type).lower()
+        yield Row(label, condition.message, "ready" if condition.status == "True" else "degraded")
     if readings.versions.value is not None:
         yield from _version_rows(line, readings.versions.value, hints)
     yield Row("newer versions", readings.versions.trouble and f"unknown: {readings.versions.trouble}")

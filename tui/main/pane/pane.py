@@ -99,11 +99,11 @@ class Pane(Stack):
         self.tick()
         self.post_message(self.TabOpened(tab))
 
-    def focus_content(self) -> None:
-        """Focus the scrollable widget of the open tab, or an open prompt, whose letters must not become actions."""
+    @property
+    def target(self) -> Widget:
+        """The widget of the open tab that takes the keys."""
         content = self.content
-        prompts = (*self.screen.query_children("PromptLine"), *content.query("PromptLine"))
-        next(iter(prompts), content.target if isinstance(content, PaneTab) else content).focus()
+        return content.target if isinstance(content, PaneTab) else content
 
     async def on_tab_line_tab_clicked(self, event: TabLine.TabClicked) -> None:
         event.stop()
@@ -113,12 +113,12 @@ class Pane(Stack):
         # Like its key, because another view may replace the tab.
         await self.run_action(f"screen.tab('{TABS[event.number]}')")
         if self.tab == TABS[event.number]:
-            self.focus_content()
+            self.screen.set_focus(self.target)
 
-    def show_digits(self) -> None:
-        """Show the favourite namespaces instead of the tabs while the digits choose them."""
-        view, namespaces = self.view, None
-        if view is not None and self.has_focus_within and self._shared.keys.get("objects.namespace-1") == "1":
+    def show_digits(self, view: ObjectView | None) -> None:
+        """Show the favourite namespaces instead of the tabs while the digits choose those of this view."""
+        namespaces = None
+        if view is not None and self._shared.keys.get("objects.namespace-1") == "1":
             favourites = self._shared.namespaces.favourites(view.query.clusters[0])
             choices = [(), *((name,) for name in favourites)]
             namespaces = favourites, choices.index(view.query.namespaces) if view.query.namespaces in choices else None

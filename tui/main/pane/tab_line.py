@@ -60,7 +60,7 @@ class TabLine(StripLine):
         if self._namespaces is not None:
             titles, active, first = ("all", *self._namespaces[0]), self._namespaces[1], 0
         longest = max(map(len, titles))
-        tries = [(1, longest), *((0, letters) for letters in range(longest, _MIN_TITLE - 1, -1)), (0, 0)]
+        tries = [(2, longest), (1, longest), *((0, letters) for letters in range(longest, _MIN_TITLE - 1, -1)), (1, 0)]
         for gap, letters in tries:
             self._shown = {
                 number: self._title(number + first, title, letters, gap, active=number == active)
@@ -81,8 +81,7 @@ class TabLine(StripLine):
                 return
 
     def _title(self, digit: int, title: str, letters: int, gap: int, *, active: bool) -> Line:
-        blanks = Span(" " * gap)
         if active:
-            return (Coloured(f" {digit} {title} ", "title", Style(reverse=True)), blanks)
+            return (Coloured(f" {digit} {title} ", "title", Style(reverse=True)), Span(" " * (gap - 1)))
         title = truncate(title, min(len(title), letters), self.glyphs.ellipsis)
-        return (Span(f" {digit}"), Span(f" {title} " if title else " ", "dim"), blanks)
+        return (Span(f" {digit}"), Span((f" {title}" if title else "") + " " * gap, "dim"))
