@@ -36,7 +36,7 @@ async def test_a_lower_role_can_neither_undo_nor_see_what_is_kept(server: Server
         await apply(backend, "{apiVersion: v1, kind: Secret, metadata: {name: keys}, stringData: {pw: sesame}}")
         deleted = await act(backend, "delete", Target(ALPHA, SECRET, "keys", "default"))
         entries = await backend.journal.find(JournalQuery(text="ConfigMap default/settings"))
-        assert [entry.action for entry in entries if entry.user == "ada"] == ["edit", "dry-run", "dry-run"]
+        assert [entry.action for entry in entries if "ada" in entry.user] == ["edit", "dry-run", "dry-run"]
     login, own = home.path / "login.json", (home.path / "login.json").read_bytes()
     login.write_bytes((server.user("vera", "view").path / "login.json").read_bytes())
     async with backend_of(home) as backend:

@@ -27,6 +27,7 @@ from core.support.errors import Refusal
 from tests.simulator.live.sample_objects import DEFINITION, POD_SPEC, create, define, deployment
 from tests.simulator.live.targeting import Guard
 from tests.simulator.live.world import ALPHA
+from tui.actions.writing.templates import KINDS, template_of
 
 JOB_SPEC = {"template": {"spec": POD_SPEC | {"restartPolicy": "Never"}}}
 COUNTERS = ("/revision", "/ttl")
@@ -371,6 +372,11 @@ class TestApply:
         await backend.undo.perform(kept)
         await gone(cluster, Target(ALPHA, NAMESPACE, "yard"))
         await gone(cluster, Target(ALPHA, DEFINITION, "oars.apply.example"))
+
+    @pytest.mark.parametrize("name", KINDS)
+    async def test_the_server_accepts_each_template(self, backend: Backend, name: str) -> None:
+        text = template_of(await backend.live.kind(ALPHA, name), "default")
+        assert [change.verb for change in (await backend.apply.preview(manifests(text))).changes] == ["create"]
 
     async def test_a_change_after_the_preview_is_not_overwritten(self, backend: Backend, cluster: Cluster) -> None:
         target = await create(cluster, CONFIG_MAP, "raced", data={"colour": "red"})

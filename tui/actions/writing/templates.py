@@ -58,6 +58,9 @@ _BODIES = {
     **{kind: f"spec:\n{indent(spec, '  ')}" for kind, spec in _SPECS.items()},
 }
 
+KINDS = tuple(_BODIES)
+"""The kinds whose templates have more than a name."""
+
 
 def template_of(kind: Kind | None, namespace: str) -> str:
     """The beginning of an object of this kind; empty without one, for whatever the user pastes."""
