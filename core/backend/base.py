@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from abc import ABC, abstractmethod
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from functools import cached_property, partial
 from typing import TYPE_CHECKING, Self, TypeVar
 
@@ -83,12 +83,16 @@ class BaseBackend(ABC):
             await asyncio.to_thread(store.close)
 
     async def finish_opening(self) -> None:
-        """Import the parts that the console uses, so that no key waits for them, and remove leftover debug pods."""
+        """Import the parts that the console uses, so that no key waits for them, and remove what is left over."""
         await ensure_aiohttp()
         await asyncio.to_thread(self._import_parts, "live", "environments", "debugging")
         if await self._needs_home():
             await asyncio.to_thread(self._import_parts, "runs", "documents", "catalogue")
         self.debugging.begin_cleaning()
+        if (self.store.home / "undo").is_dir():
+            # Listing removes the expired records; the journal lists them too, and shows the error.
+            with suppress(Trouble):
+                await self._undo_files().summaries()
 
     async def close(self) -> None:
         """End the port-forwards, save what tables saw, close every connection, and stop the worker."""

@@ -8,9 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from core.backend import undo_files
+from core.backend import Backend, undo_files
 from core.backend.undo_files import UndoFiles
 from core.operations.undo.records import Record, Summary
+from core.store.store import Store
 from core.support.errors import NotFound, Trouble
 
 
@@ -34,7 +35,10 @@ async def test_records_are_private_and_limited(tmp_path: Path, monkeypatch: pyte
         await files.read(first)
     later = time.time_ns() + 8 * 86400 * 10**9
     monkeypatch.setattr(time, "time_ns", lambda: later)
-    assert (await files.summaries(), list((tmp_path / "undo").iterdir())) == ({}, [])
+    with Store(tmp_path) as store:
+        await (backend := Backend(store)).finish_opening()
+        await backend.close()
+    assert list((tmp_path / "undo").iterdir()) == []
 
 
 async def test_a_damaged_record_is_refused(tmp_path: Path) -> None:

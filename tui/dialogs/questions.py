@@ -78,7 +78,7 @@ _CONSEQUENCES = {
     "rollback": "{} gets its previous version, and the data that it had then. The document changes.",
     "rollback-keeping-data": "{} gets its previous version, on the present data. The document changes.",
     "restart-containers": "The containers of {} stop and start again.",
-    "stop-containers": "{} is down, also after a reboot, until you start it or deploy. Alerts count that as an outage.",
+    "stop-containers": "{} stays down until you start it or deploy, also after a reboot. Alerts report that.",
 }
 
 _UPKEEP = {

@@ -39,7 +39,7 @@ _SHORT_TITLES = {"LAST SEEN": "SEEN"}
 
 _CLUSTER = "CLUSTER"
 _USEFUL = (
-    *("%CPU/R", "%MEM/R", "PORTS", "REQUESTS", "CPU", "MEMORY", "LIMITS", "PROBES"),
+    *("PORTS", "REQUESTS", "CPU", "MEMORY", "%CPU/R", "%MEM/R", "LIMITS", "PROBES"),
     *("CAPACITY", "PORT(S)", "HOSTS", "SCHEDULE"),
 )
 _STAYING = (

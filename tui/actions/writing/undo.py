@@ -27,7 +27,7 @@ async def undo_latest(screen: MainView) -> Notice | None:
 async def undo(screen: MainView, kept: Undoable) -> Notice | None:
     """Undo one action; None if the user decides against it."""
     api, title = screen.shared.backend().undo, f"Undo {kept.action} of {kept.subject}"
-    heading = f"Undo {kept.action} of {datetime.fromtimestamp(kept.time):%H:%M:%S}: {kept.subject}"
+    heading = f"Undo {kept.action} ({datetime.fromtimestamp(kept.time):%a %H:%M}): {kept.subject}"
     page = await PreviewScreen.of(screen.shared, heading, "Undo", await api.preview(kept.id))
     if not await screen.app.push_screen_wait(page.at(ClusterRef(kept.environment, kept.cluster))):
         return None
