@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from core.actions import guardrails
 from core.actions.registry import Action, Subject, always
 from core.actions.selection import Selection
 from core.api.status import LIVE_RUN, ComponentStatus, InstanceStatus, PoolStatus
@@ -133,6 +134,12 @@ def _require_applications(selection: Selection) -> str | None:
     return None if selection.environment.deployed else _require_deployed(selection)
 
 
+def _require_deployable(selection: Selection) -> str | None:
+    """It ends in a deployment, so the guardrails about that apply, too."""
+    whole = replace(selection, component=None, part="")
+    return _require_applications(selection) or _require_turn(selection) or guardrails.refusal(_DEPLOY, whole)
+
+
 def _component(selection: Selection) -> ComponentStatus:
     if selection.component is None:
         raise ValueError("this action needs a component")
@@ -159,8 +166,10 @@ UPDATE_SYSTEM, REBOOT = UPKEEP = "update-system", "reboot"
 ROLLBACK, KEEPING_DATA = ROLLBACKS = "rollback", "rollback-keeping-data"
 """The actions that bring back the previous version of applications."""
 
+_DEPLOY = Action("deploy", "Deploy", _ENVIRONMENT, "changes", _require_turn, "D")
+
 DECLARED: tuple[Action, ...] = (
-    Action("deploy", "Deploy", _ENVIRONMENT, "changes", _require_turn, "D"),
+    _DEPLOY,
     Action("plan", "Plan", _ENVIRONMENT, "none", always, "P"),
     Action("destroy", "Destroy", _ENVIRONMENT, "destroys", _require_unprotected, "delete"),
     Action("abandon", "Abandon", _ENVIRONMENT, "destroys", _require_unprotected),
@@ -179,7 +188,7 @@ DECLARED: tuple[Action, ...] = (
     Action("recreate-containers", "Recreate containers", _HOST, "destroys", _require_containers),
     Action("stop-containers", "Stop containers", _HOST, "changes", _require_running, "-"),
     Action("start-containers", "Start containers", _HOST, "changes", _require_stopped, "+"),
-    Action(ROLLBACK, "Roll back, with the data", _POD | _HOST, "destroys", _require_deployed),
+    Action(ROLLBACK, "Roll back, with the data", _POD | _HOST, "destroys", _require_deployed, "U"),
     Action(KEEPING_DATA, "Roll back, keeping the data", _POD | _HOST, "changes", _require_deployed),
 )
 """The actions that the command line and a server start by their name alone."""
@@ -190,10 +199,13 @@ INTERACTIVE: tuple[Action, ...] = (
     Action("set-workers", "Set the worker count", _WORKERS, "changes", _require_deployed, "="),
     Action("set-gateways", "Set the gateway count", _GATEWAYS, "changes", _require_deployed, "="),
     Action("set-replicas", "Set the replica count", _POD, "changes", _require_scalable_pod, "="),
+    Action("ship", "Ship a version", _POD | _HOST, "changes", _require_deployable, "i"),
     Action("passwords", "Generated passwords", _POD | _HOST, "none", _require_applications, "$", shows=True),
-    Action("jobs", "Jobs: their last runs and logs", _POD | _HOST, "none", _require_applications, shows=True),
+    Action("jobs", "Jobs: their last runs and logs", _POD | _HOST, "none", _require_applications, "L", shows=True),
+    Action("run-job", "Run a job", _POD | _HOST, "changes", _require_applications, "R", shows=True),
     Action("run", "Run a command in its image", _POD | _HOST - {"host"}, "none", _require_applications, shows=True),
     Action("describe-containers", "Describe containers", _HOST, "none", _require_applications, "d", shows=True),
+    Action("restore-data", "Restore its data", _POD | _HOST, "destroys", _require_deployable, "B"),
     Action("stats", "Container stats", _HOST, "none", _require_applications, "v", shows=True),
     Action("container-shell", "Container shell", _HOST - {"host"}, "none", _require_applications, "s", shows=True),
 )

@@ -17,7 +17,7 @@ from core.model.schema.guardrails import READ_ONLY, Guardrail, Guardrails, match
 _SENSITIVE = frozenset({"shell", "attach", "forward", "copy-from", "reveal", "command"})
 """Actions that change nothing by themselves, and can nevertheless be guarded."""
 
-_SAME_AS = {"container-shell": "shell", "run": "shell", "passwords": "reveal"}
+_SAME_AS = {"container-shell": "shell", "run": "shell", "run-job": "shell", "passwords": "reveal"}
 """Maps actions on components to the action on live objects whose guardrails they follow."""
 
 _DELETING = frozenset({"recreate", "recreate-pod", "uninstall", "command"})

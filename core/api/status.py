@@ -100,8 +100,8 @@ class InstanceStatus:
     """A Kubernetes pod of a KubernetesPod component; `status` is the status in `kubectl get pods`.
 
     The last restart was `restarted_seconds` ago, None if there was none or its time is unknown. A container of a
-    Docker host has an `image`, and no `uid`. It is `stuck` if it waits for something that does not come, such as
-    a node that fits.
+    Docker host has no `uid`. A pod has the `image` of its first container, and is `stuck` if it waits for something
+    that does not come, such as a node that fits.
     """
 
     name: str
@@ -138,7 +138,8 @@ class DataStatus:
     """A "claim", a Docker "volume" or a "host-path"; `machine` is empty if none has it, or that is not known.
 
     `saved` is the time of its newest backup, None if it is in none. `reason` says why backups leave it out, if they do.
-    It `may_be_newer` if the machine that writes its scheduled backups does not answer.
+    It `may_be_newer` if the machine that writes its scheduled backups does not answer. An application was
+    last started on a copy of it when it was `rehearsed`; that has failed if there is a `rehearsal_problem`.
     """
 
     kind: str
@@ -147,6 +148,8 @@ class DataStatus:
     saved: float | None = None
     reason: str = ""
     may_be_newer: bool = False
+    rehearsed: float | None = None
+    rehearsal_problem: str = ""
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,12 +6,14 @@ import time
 from collections.abc import AsyncGenerator, AsyncIterator, Sequence
 from contextlib import AsyncExitStack, aclosing, asynccontextmanager
 
+from core.api.home.applications import Profile
 from core.api.logs import LogRecord
 from core.api.objects import ClusterRef
 from core.api.status import UsageStatus
 from core.api.terminal import Terminal
 from core.backend.jobs import Jobs
 from core.backend.pod_logs import pod_log
+from core.environment.applications.profiles import profile_of
 from core.environment.applications.variables import value_sources
 from core.environment.checks.deployed import requiring_deployment
 from core.environment.context import EnvironmentContext
@@ -28,6 +30,11 @@ from core.workloads.variables import Resolver
 
 class Applications(Jobs):
     """Implements `ApplicationsApi`."""
+
+    async def profile(self, environment: str, place: str) -> Profile:
+        declared = self._records.deployed(environment)
+        component, application = self._records.application_host(declared, place)
+        return profile_of(self._records.store, declared, component.name, application)
 
     async def logs(
         self, environment: str, place: str, follow: bool = True, *, since: float | None = None, tail: int | None = None

@@ -50,8 +50,13 @@ def _each_port_once(openings: Iterable[Opening]) -> list[Opening]:
     return list(by_port.values())
 
 
+def audience_text(sources: Sources) -> str:
+    """For example "the machines' network and 192.0.2.0/24"."""
+    return _joined([_SOURCES.get(source, source) for source in sources])
+
+
 def _audience(sources: Sources) -> str:
-    return f"to {_joined([_SOURCES.get(source, source) for source in sources])}" if sources else ""
+    return f"to {audience_text(sources)}" if sources else ""
 
 
 def _describe(what: str, openings: Sequence[Opening]) -> str:

@@ -27,6 +27,7 @@ from core.api.home.events import (
 )
 from core.api.home.runs import RunRecord, StepRecord
 from core.api.status import DeploymentStatus, ReportLine
+from core.progress.request_strips import RequestStrips
 from core.progress.stages import OTHER, STAGES, StepKind, is_cluster, kind_of, subject_of
 
 State = Literal["ready", "working", "planned", "degraded", "failed", "unknown"]
@@ -113,6 +114,7 @@ class RunView:
         self.stages: dict[str, list[StepView]] = {}
         self.clusters: list[str] = []
         self.costs: Sequence[Cost] = ()
+        self.strips = RequestStrips()
         self._awaited_ports: Sequence[str] = ()
 
     @classmethod
@@ -226,6 +228,7 @@ class RunView:
                 self.text, self.saw_end = event.text, True
             case CostsMeasured():
                 self.costs, self._awaited_ports = summarized(event.costs), event.awaited
+                self.strips.add(event.costs)
             case EventsMissed():
                 self.incomplete = True
 

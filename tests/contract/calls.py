@@ -196,6 +196,7 @@ CALLS: Mapping[str, Mapping[str, Call]] = {
         "describe": really_raises(Refusal, "lab", "web"),
         "passwords": succeeds("lab", "web"),
         "shell": raises(NotFound, "nope", "box/site"),
+        "profile": succeeds("lab", "web"),
         "job_runs": succeeds("lab", "web"),
         "job_log": really_raises(NotFound, "lab", "web", "nope"),
         "run": raises(NotFound, "nope", "web", JobRequest("migrate")),

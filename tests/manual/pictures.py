@@ -24,9 +24,9 @@ _UNNEEDED = re.compile(
 """Fonts that a reader would download, and the clipping of each line, which only cuts oversized glyphs."""
 
 
-def screenshot(app: GondolierApp) -> str:
+def screenshot(app: GondolierApp, title: str = "Gondolier") -> str:
     """The screen as an SVG that needs no other file."""
-    svg = _UNNEEDED.sub("", app.export_screenshot(title="Gondolier", simplify=True))
+    svg = _UNNEEDED.sub("", app.export_screenshot(title=title, simplify=True))
     # Without the attribute, librsvg drops the spaces with which a text begins.
     return re.sub(r"terminal-\d+", "t", svg).replace("<svg ", '<svg xml:space="preserve" ', 1)
 

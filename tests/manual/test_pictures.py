@@ -16,8 +16,8 @@ from tests.tui.driving import drained
 DRAWING = "cluster"
 """Its SVG is its source."""
 
-DEPLOYED = "console"
-"""Taken from a deployed cluster, so it cannot be compared here."""
+RECORDED = "console"
+"""Recorded with a simulated cluster, so it cannot be compared here."""
 
 
 @pytest.fixture
@@ -37,8 +37,8 @@ def test_every_picture_has_a_source_and_is_shown() -> None:
     shown = {
         file for page in PAGES for file, _ in links(page) if file.parent == IMAGES or file.suffix in (".svg", ".png")
     }
-    assert shown == set(IMAGES.iterdir()) == {IMAGES / f"{name}.svg" for name in (*SIZES, DRAWING, DEPLOYED)}
-    assert f"python -m tests.kubernetes.picture docs/images/{DEPLOYED}.svg" in PAGES["docs/guides/console.md"]
+    assert shown == set(IMAGES.iterdir()) == {IMAGES / f"{name}.svg" for name in (*SIZES, DRAWING, RECORDED)}
+    assert "python -m tests.manual.recording" in PAGES["docs/guides/console.md"]
 
 
 @pytest.mark.parametrize("picture", sorted(IMAGES.iterdir()), ids=lambda picture: picture.name)

@@ -51,6 +51,7 @@ ROUTES: dict[str, tuple[str, object]] = {
             *("/actions", "/tasks", "/runs", "/runs/{run}", "/live-run", "/clusters/{cluster}/etcd"),
             *(f"/components/{{component}}/{name}" for name in ("report", "versions", "logs", "host-logs", "usage")),
             "/components/{component}/description",
+            "/components/{component}/profile",
             *("/components/{component}/job-runs", "/components/{component}/job-runs/{job_run}/log"),
             *(f"/machines/{{machine}}/{name}" for name in ("units", "units/{unit}/logs", "gateway")),
             *("/tasks/{task}", "/tasks/{task}/report", "/last-backup"),

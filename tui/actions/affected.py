@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 
+from core.actions.declared import ROLLBACK
 from core.api.backend import ConsoleApi
 from core.api.home.runs import PlanStep
 from core.api.live.selectors import OPERATORS, Requirement, selects
@@ -12,6 +13,7 @@ from core.api.objects import ClusterRef
 from core.api.tables import LiveRow, TableQuery
 from core.progress.plan_summary import listed, removed_machines
 from core.support.errors import Trouble
+from tui.state.application_facts import short_image
 from tui.state.console_actions import Offer
 from tui.widgets.text import Tone
 
@@ -25,19 +27,39 @@ _LISTING_SECONDS = 3
 
 
 async def describe_affected(backend: ConsoleApi, offer: Offer, steps: Sequence[PlanStep] = ()) -> Sentences:
-    """Sentences about the machines that an action drains and about their pods; none for other actions.
+    """Sentences about the machines that an action drains and their pods, or the version that it leads back to.
 
     Only the plan's `steps` say which machine a scaling removes, because workers with data are spared.
     """
     selected, name = offer.selection, offer.action.id
     if name == "drain":
         return await _describe_drain(backend, offer)
+    if name == ROLLBACK:
+        return await _describe_way_back(backend, offer)
     if selected.component is None or selected.component.kind != "KubernetesCluster":
         return []
     cluster = ClusterRef(selected.environment.environment, selected.component.name)
     drained = [selected.part] if name in _DRAINING and selected.part else removed_machines(steps)
     sentences = [sentence for node in drained for sentence in await _describe_pods(backend, cluster, node)]
     return [*sentences, *_describe_voters(offer, steps)]
+
+
+async def _describe_way_back(backend: ConsoleApi, offer: Offer) -> Sentences:
+    try:
+        profile = await backend.applications.profile(offer.selection.environment.environment, offer.selection.place)
+    except Trouble:
+        # An older server does not say where it leads.
+        return [("It gets its previous version, and the data that it had then.", "text")]
+    versions = {(version.application, version.number): version for version in profile.versions}
+    sentences: Sentences = []
+    for way in (way for way in profile.ways_back if (way.application, way.number) in versions):
+        version = versions[way.application, way.number]
+        images = ", ".join(map(short_image, version.images.values()))
+        data = ", with the data that it had" * way.takes_data
+        sentences.append(
+            (f"{'Stays at' if version.is_current else 'Back to'} version {way.number}: {images}{data}.", "text")
+        )
+    return sentences
 
 
 async def _describe_drain(backend: ConsoleApi, offer: Offer) -> Sentences:

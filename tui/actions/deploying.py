@@ -7,7 +7,7 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from core.api.home.documents import DocumentState
+from core.api.home.documents import DocumentsApi, DocumentState
 from core.api.home.losses import names_to_accept
 from core.api.home.runs import Preview
 from core.model.parsing.document_merge import merge_documents
@@ -27,6 +27,16 @@ def current_text(state: DocumentState) -> str | None:
         return None
     merged = merge_documents(state.base_text, state.text, state.deployed or "")
     return None if merged.collisions else merged.text
+
+
+async def put_back(documents: DocumentsApi, before: DocumentState) -> None:
+    """Give the user the draft that they had before, or none."""
+    if (await documents.state(before.environment)).draft is None:
+        return
+    if before.draft is not None and before.own:
+        await documents.save(before.draft, base=before.base)
+    else:
+        await documents.discard(before.environment)
 
 
 class Deployment:
@@ -71,17 +81,8 @@ class Deployment:
         except Trouble:
             # The refusal is what the user needs to see.
             with suppress(Trouble):
-                await self._put_back(before)
+                await put_back(self._api.documents, before)
             raise
-
-    async def _put_back(self, before: DocumentState) -> None:
-        documents = self._api.documents
-        if (await documents.state(self._environment)).draft is None:
-            return
-        if before.draft is not None and before.own:
-            await documents.save(before.draft, base=before.base)
-        else:
-            await documents.discard(self._environment)
 
     async def _require_planned(self) -> DocumentState:
         now, planned = await self._api.documents.state(self._environment), self._state

@@ -10,9 +10,11 @@ from typing import TYPE_CHECKING
 from core.api.home.documents import DocumentState, SavedDraft
 from core.model.parsing.document_merge import merge_documents
 from tui.actions.deploying import Deployment, current_text
+from tui.dialogs.question import Question
 from tui.state.console_actions import Offer
 from tui.widgets.conflict import Conflict, difference
 from tui.widgets.messages import Notice
+from tui.widgets.text import Tone
 
 if TYPE_CHECKING:
     from tui.actions.main_view import MainView
@@ -135,7 +137,6 @@ async def _ask_resolution(
 ) -> Resolution | None:
     """Let the user choose a resolution, with a confirmation if "theirs" discards the user's own draft."""
     from tui.dialogs.confirm import ConfirmScreen
-    from tui.dialogs.question import Question
     from tui.documents.conflict_screen import ConflictScreen
 
     resolution = await screen.app.push_screen_wait(ConflictScreen(screen.shared, sides, resolutions))
@@ -188,6 +189,25 @@ async def show_saved_draft(screen: MainView, environment: str, message: str, pla
         screen.show_notice(Notice(f"{environment}: {message}; press {key} for the plan{hint and f'; {hint}'}", "ready"))
     elif hint:
         screen.show_notice(Notice(hint, "ready"))
+
+
+async def agrees_with_draft(screen: MainView, environment: str, change: Callable[[str], str], what: str) -> bool:
+    """Whether the draft has nothing but a change of `what`, or the user wants its other changes planned with it."""
+    from tui.dialogs.confirm import ConfirmScreen
+
+    if not await resolve_stale_draft(screen, environment):
+        return False
+    state = await screen.shared.backend().documents.state(environment)
+    is_alone = change(state.text) == change(state.deployed or state.text)
+    return is_alone or await screen.app.push_screen_wait(ConfirmScreen(screen.shared, _joining(environment, what)))
+
+
+def _joining(environment: str, change: str) -> Question:
+    sentences: list[tuple[str, Tone]] = [
+        (f"Your draft has other changes. They would be deployed together with {change}.", "warn"),
+        ("The plan shows them all. To keep them apart, first deploy or discard the draft.", "text"),
+    ]
+    return Question(f"Plan it with the draft of {environment}?", sentences, "Show the plan")
 
 
 async def deploy_from_plan(screen: MainView, environment: str, change: Callable[[str], str] = str) -> bool:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import ClassVar
+from typing import Any, ClassVar, TypeVar
 
-from textual.app import ComposeResult
+from textual.app import App, ComposeResult
 from textual.binding import Binding, BindingType
 from textual.events import Key
 
@@ -15,6 +15,8 @@ from tui.widgets.dialog import Dialog
 from tui.widgets.line_list import LineList
 from tui.widgets.text import Line, Span, spread
 from tui.widgets.untrusted_text import plain_title
+
+T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True)
@@ -137,3 +139,11 @@ class ChooseScreen(Dialog[list[str] | None], inherit_bindings=False):
         prefix = " ".join(part for part in (box, choice.key) if part)
         left: Line = (Span(f"{prefix} " if prefix else "", "key"), Span(glyphs.fold(choice.title)))
         return spread(left, (Span(glyphs.fold(choice.note), "dim"),), width, glyphs.ellipsis)
+
+
+async def choose_one(app: App[Any], shared: SharedState, title: str, options: Sequence[tuple[Choice, T]]) -> T | None:
+    """What belongs to the entry that the user chooses, or to the only one; None without any, or if the user cancels."""
+    if len(options) < 2:
+        return next((value for _, value in options), None)
+    chosen = await app.push_screen_wait(ChooseScreen(shared, title, [choice for choice, _ in options]))
+    return next((value for choice, value in options if chosen == [choice.value]), None)

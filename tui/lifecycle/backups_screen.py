@@ -13,7 +13,7 @@ from typing import ClassVar
 
 from textual.binding import Binding, BindingType
 
-from core.api.home.backups import server_refusal
+from core.api.home.backups import BackupFile, server_refusal
 from core.api.home.prompts import known_passphrase
 from core.api.local.files import BucketPath, Location, expand_location, location
 from core.api.status import EnvironmentStatus
@@ -53,6 +53,17 @@ async def backup_directories(shared: SharedState, environment: str) -> list[Loca
     ]
     # In a thread, because a share may hang.
     return await asyncio.to_thread(list, filter(_is_there, dict.fromkeys(known)))
+
+
+async def known_backups(shared: SharedState, environment: EnvironmentStatus) -> list[BackupFile]:
+    """The environment's backups in the known directories, and on its server."""
+    transfer, name = shared.backend().transfer, environment.environment
+    files = await transfer.backups(await backup_directories(shared, name))
+    if environment.server:
+        # An older server cannot list its backups.
+        with suppress(NotFound, Refusal):
+            files = [*files, *await transfer.backups([Path(f"{SNAPSHOT_PREFIX}{name}")])]
+    return [file for file in files if not file.hidden and (file.label is None or file.label.environment == name)]
 
 
 def _is_there(directory: Location) -> bool:
@@ -95,18 +106,12 @@ class BackupsScreen(ListPage[SavedState], inherit_bindings=True):
     ) -> None:
         super().__init__(shared, f"Backups and snapshots of {environment.environment}", backups_table())
         self._environment, self._back_up, self._restore = environment.environment, back_up, restore
-        self._is_on_server = bool(environment.server)
+        self._status = environment
         self._verified: dict[SavedState, SavedState] = {}
 
     async def read(self) -> Mapping[str, SavedState]:
         api, name = self.shared.backend(), self._environment
-        files = await api.transfer.backups(await backup_directories(self.shared, name))
-        if self._is_on_server:
-            # An older server cannot list its backups.
-            with suppress(NotFound, Refusal):
-                files = [*files, *await api.transfer.backups([Path(f"{SNAPSHOT_PREFIX}{name}")])]
-        files = [file for file in files if not file.hidden]
-        listed = [of_backup(file) for file in files if file.label is None or file.label.environment == name]
+        listed = [*map(of_backup, await known_backups(self.shared, self._status))]
         listed += map(of_snapshot, await api.backups.snapshots(name))
         return {str(saved.path): self._verified.get(saved, saved) for saved in listed}
 
@@ -158,7 +163,7 @@ class BackupsScreen(ListPage[SavedState], inherit_bindings=True):
         return self._verified[listed]
 
     async def _rehearse(self, saved: SavedState) -> None:
-        if self._is_on_server:
+        if self._status.server:
             raise server_refusal(self._environment)
         if saved.is_snapshot:
             raise Refusal("a snapshot has no volumes", fix="choose a backup")

@@ -45,14 +45,14 @@ def time_column(title: str, time: Callable[[T], float | None], **options: Any) -
     """A column of times that sorts the latest first."""
     return Column(
         title,
-        lambda row, now: _moment(time(row.record)),
+        lambda row, now: moment_text(time(row.record)),
         lambda row: (-(time(row.record) or 0),),
         falling=True,
         **options,
     )
 
 
-def _moment(time: float | None) -> str:
+def moment_text(time: float | None) -> str:
     try:
         return "unknown" if time is None else f"{datetime.fromtimestamp(time):%Y-%m-%d %H:%M}"
     except (OverflowError, ValueError, OSError):

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import groupby
 
 from core.api.home.events import summarized
 from core.api.status import EndpointStatus, strip_name
 from core.progress.addresses import owner_of, widest_endpoints
+from core.progress.request_strips import Stretch
 from core.progress.run_view import RunView, StepView, cost_state
 from core.support.periods import format_duration
 from tui.runs.stage_rows import Row
@@ -18,6 +20,7 @@ _MOST_STEPS = 8
 """How many running or failed steps are listed; their stages have the others."""
 
 _MANY_STAGES = 5
+_STRIP_WIDTH = 100
 
 _DEPLOYING = ("deploy", "scale-", "remove-node", "replace-node")
 """How the actions begin that a deployment continues."""
@@ -85,8 +88,17 @@ def _costs(run: RunView, width: int, glyphs: Glyphs) -> Iterator[Row]:
     costs = summarized(run.costs, 1) if run.running and len(run.stages) > _MANY_STAGES else run.costs
     for cost in costs[:_MOST_STEPS]:
         yield from map(Row, wrap_text((glyphs.mark(cost_state(cost)), Span(" ")), glyphs.fold(cost.text), width))
+        if strip := run.strips.strip(cost, min(width - 2, _STRIP_WIDTH)):
+            yield Row((Span("  "), *_strip_spans(strip, glyphs)))
     if len(costs) > _MOST_STEPS:
         yield Row((Span(f"  and {len(costs) - _MOST_STEPS} more in the report", "dim"),))
+
+
+def _strip_spans(strip: Sequence[Stretch], glyphs: Glyphs) -> Iterator[Span]:
+    """The symbols differ as well as the colours."""
+    marks = {"served": Span(glyphs.bar, "good"), "mixed": glyphs.mark("degraded"), "failed": glyphs.mark("failed")}
+    for stretch, cells in groupby(strip):
+        yield Span(marks[stretch].text * len([*cells]), marks[stretch].tone)
 
 
 def _step_rows(step: StepView, after: Line, tone: Tone, width: int, glyphs: Glyphs) -> Iterator[Row]:

@@ -83,6 +83,9 @@ _COMMANDS = {
     "stats": "gondolier stats {environment}/{place}",
     "jobs": "gondolier job-runs {environment}/{place}",
     "run": "gondolier run {environment}/{place} -- COMMAND",
+    "ship": "gondolier deploy {environment} --image {place}=IMAGE",
+    "run-job": "gondolier run {environment}/{place} --job JOB",
+    "restore-data": "gondolier restore FILE --volume NAME",
     "draft": "gondolier drafts {environment}",
 }
 """The equivalent command lines, where they exist."""
@@ -98,6 +101,9 @@ _ON_SERVER = {
     "passwords": "deploy",
     "container-shell": "ssh",
     "run": "run",
+    "run-job": "run-job",
+    "ship": "plan",
+    "restore-data": "restore",
 }
 """The action that a server must allow for each of these; on live objects, the cluster decides."""
 

@@ -105,6 +105,11 @@ class TreeLine:
         return self.kind in ("cluster", "pod", "host", "other")
 
     @property
+    def has_page(self) -> bool:
+        """Whether its overview is the page of an application."""
+        return self.kind in ("pod", "container")
+
+    @property
     def title(self) -> str:
         """The name without counts; a placeholder for hidden lines stands for its environment."""
         return self.key[0] if self.kind == "more" else GROUP_TITLES.get(self.kind, self.key[-1])

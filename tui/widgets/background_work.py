@@ -96,7 +96,7 @@ def _ignore_closing(node: DOMNode) -> Iterator[None]:
     try:
         yield
     except NoMatches:
-        if node.is_attached and node.children and not _is_closing(node):
+        if node.is_attached and node.app.is_running and node.children and not _is_closing(node):
             raise
 
 

@@ -1,19 +1,79 @@
-"""The interface for the logs, resource usage, passwords and shells of deployed applications."""
+"""The interface for the profiles, logs, resource usage, passwords and shells of deployed applications."""
 
 from __future__ import annotations
 
 from collections.abc import AsyncGenerator, AsyncIterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
+from dataclasses import dataclass
 from typing import Protocol
 
+from core.api.home.runs import DeployedVersion
 from core.api.jobs import JobRequest, JobRun
 from core.api.logs import LogRecord
 from core.api.status import UsageStatus
 from core.api.terminal import Terminal
 
 
+@dataclass(frozen=True, slots=True)
+class PortProfile:
+    """A container's port, and the `sources` that reach it from outside its cluster or Docker host, as in plans.
+
+    With `login`, the ingress controller asks them for one.
+    """
+
+    port: int
+    protocol: str
+    scope: str
+    sources: tuple[str, ...] = ()
+    login: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class JobProfile:
+    """A declared job; one without `schedule` and `before_version` runs only by hand."""
+
+    name: str
+    schedule: str = ""
+    before_version: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class ApplicationProfile:
+    """An application as the deployed document declares it, with what the catalogue adds."""
+
+    name: str
+    image: str
+    ports: tuple[PortProfile, ...] = ()
+    jobs: tuple[JobProfile, ...] = ()
+    claims: tuple[str, ...] = ()
+    host_paths: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class WayBack:
+    """The `number` of the version that a roll-back leads to; `application` is empty for a pod."""
+
+    application: str
+    number: int
+    takes_data: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Profile:
+    """The applications of a place, their versions, newest first, and where a roll-back leads, or its `refusal`."""
+
+    applications: tuple[ApplicationProfile, ...]
+    versions: tuple[DeployedVersion, ...] = ()
+    ways_back: tuple[WayBack, ...] = ()
+    refusal: str = ""
+
+
 class ConsoleApplicationsApi(Protocol):
     """Applications by their names in the document; `place` is "COMPONENT" or "COMPONENT/APPLICATION"."""
+
+    async def profile(self, environment: str, place: str) -> Profile:
+        """What is declared and recorded of it; no machine is asked."""
+        ...
 
     def host_logs(
         self, environment: str, host: str, application: str, *, since: float | None = None, tail: int | None = None

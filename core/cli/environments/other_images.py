@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from core.cli.output import print_progress
-from core.support.errors import Refusal, Trouble
+from core.support.errors import Trouble
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
@@ -84,19 +84,10 @@ async def _save(backend: BackendApi, state: DocumentState, images: Sequence[str]
 
 
 async def _chosen_image(text: str, word: str) -> str:
-    """Machines keep the image that a tag had when they pulled it, so its newest one is named by its digest."""
-    from core.api.local.images.registries import current_digest
-    from core.model.attachments.images import is_own
-    from core.model.attachments.other_image import find_application
-    from core.model.document import parse
-    from core.model.schema.image_names import full_name, with_tag
+    from core.api.local.images.choosing import chosen_image
 
     place, equals, image = word.partition("=")
-    tagged = find_application(parse(text), place)[2].image.partition("@")[0]
-    if equals and (not image or is_own(image) or full_name(image) != full_name(tagged)):
-        return image
-    if not tagged or is_own(tagged):
-        raise Refusal(f"the document names no registry's image for {place}", fix=f"write `--image {place}=IMAGE`")
-    newest = f"{with_tag(tagged)}@{await current_digest(full_name(tagged))}"
-    print_progress(f"the newest image of {place} is {newest}")
-    return newest
+    chosen = await chosen_image(text, place, image if equals else None)
+    if chosen != image:
+        print_progress(f"the newest image of {place} is {chosen}")
+    return chosen

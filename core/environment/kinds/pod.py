@@ -125,6 +125,7 @@ def _instance(row: PodRow) -> InstanceStatus:
         restarted_seconds=None if summary.restarted is None else seconds_since(summary.restarted),
         containers=tuple(container.name for container in row.spec.containers),
         uid=row.metadata.uid,
+        image=next((container.image for container in row.spec.containers), ""),
         stuck=is_unschedulable(row) or overdue(row, datetime.now(UTC)) is not None,
     )
 

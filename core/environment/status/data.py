@@ -6,9 +6,11 @@ import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from core.api.status import ComponentStatus, NodeStatus
+from core.api.status import ComponentStatus, DataStatus, NodeStatus
+from core.cluster.agent.gondolier_backup.status import Rehearsal
 from core.environment.backups.coverage import with_ages
 from core.environment.backups.known_data import present_data
+from core.environment.backups.rehearsals.condition import last_rehearsals
 from core.environment.backups.scheduled.machine_status import Statuses
 from core.environment.backups.volume_index import Data, Volume
 from core.environment.context import EnvironmentContext
@@ -34,8 +36,16 @@ def with_data(
 ) -> ComponentStatus:
     """The status with its data, and with each host path among what its machine's death takes."""
     host_paths = [each.volume for each in data if each.volume.kind == "host-path" and each.obstacle != REMOTE]
-    ages = tuple(with_ages(context, data, statuses))
+    rehearsals = last_rehearsals(context.store, context.environment, statuses, status.name) if data else []
+    ages = tuple(_with_rehearsal(each, rehearsals) for each in with_ages(context, data, statuses))
     return replace(status, data=ages, nodes=tuple(_with_host_paths(node, host_paths) for node in status.nodes))
+
+
+def _with_rehearsal(data: DataStatus, rehearsals: Sequence[Rehearsal]) -> DataStatus:
+    """Of several applications that were started on it, one that has failed counts."""
+    own = (each for each in rehearsals if data.name in each.volumes and not each.skipped)
+    worst = max(own, key=lambda each: (bool(each.problem), each.time), default=None)
+    return replace(data, rehearsed=worst.time, rehearsal_problem=worst.problem) if worst else data
 
 
 def _with_host_paths(node: NodeStatus, host_paths: Sequence[Volume]) -> NodeStatus:

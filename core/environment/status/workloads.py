@@ -81,7 +81,13 @@ async def _try_survey(context: EnvironmentContext, name: str) -> Survey | str:
 
 
 async def read_survey(api: Cluster) -> Survey:
-    rows = {POD: Pod, DEPLOYMENT: Workload, SERVICE: ServiceRow, ENDPOINT_SLICE: Slice, INGRESS: IngressRow}
+    rows: dict[Kind, type[Any]] = {
+        POD: Pod,
+        DEPLOYMENT: Workload,
+        SERVICE: ServiceRow,
+        ENDPOINT_SLICE: Slice,
+        INGRESS: IngressRow,
+    }
     lists = (api.list(paths.collection(kind.version, kind.resource), row) for kind, row in rows.items())
     answers: list[Any] = await asyncio.gather(*lists, read_config_maps(api))
     return Survey(*answers)

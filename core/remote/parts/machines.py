@@ -7,6 +7,7 @@ from contextlib import aclosing, asynccontextmanager
 from dataclasses import asdict
 from typing import Any
 
+from core.api.home.applications import Profile
 from core.api.jobs import JobRequest, JobRun
 from core.api.logs import LogRecord, LogSource
 from core.api.objects import ClusterRef
@@ -123,6 +124,11 @@ class ServerApplications:
             terminal = SocketTerminal(socket)
             await terminal.started()
             yield terminal
+
+    async def profile(self, environment: str, place: str) -> Profile:
+        component, _, application = place.partition("/")
+        path = path_of(environment, "components", component, "profile")
+        return await self._client.get(path, Profile, application=application)
 
     async def job_runs(self, environment: str, place: str) -> Sequence[JobRun]:
         component, _, application = place.partition("/")

@@ -27,6 +27,7 @@ class AllApplications:
     """Implements `ApplicationsApi`."""
 
     def __init__(self, router: Router, local: ApplicationsApi, remote: ApplicationsApi) -> None:
+        self.profile = router.call(local.profile, remote.profile)
         self.logs = router.stream(local.logs, remote.logs)
         self.host_logs = router.stream(local.host_logs, remote.host_logs)
         self.usage = router.call(local.usage, remote.usage)

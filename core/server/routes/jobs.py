@@ -15,6 +15,7 @@ import msgspec
 from fastapi import APIRouter, Path, Query, WebSocket, WebSocketDisconnect
 from starlette.websockets import WebSocketState
 
+from core.api.home.applications import Profile
 from core.api.jobs import JobRequest, JobRun
 from core.api.team.errors import failure_of
 from core.api.team.tasks import Message
@@ -36,6 +37,12 @@ _Run = Annotated[str, Path(pattern=r"^[a-z0-9][a-z0-9.-]{0,199}$")]
 @dataclass(frozen=True, slots=True)
 class JobLog:
     text: str
+
+
+@requests.get(f"{_COMPONENT}/profile")
+async def read_profile(request: Viewer, component: Name, application: _Application = "") -> Profile:
+    """The declared jobs, ports and data of a pod or a Docker host, its versions, and where a roll-back leads."""
+    return await request.backend.applications.profile(request.name, f"{component}/{application}")
 
 
 @requests.get(f"{_COMPONENT}/job-runs")

@@ -31,7 +31,7 @@ _DOCUMENT = f"""{document()}\
   - kind: DockerStandaloneHost
     name: box
     applications:
-      - {{name: page, image: "nginx:1.29", ports: [{{port: 80, scope: public}}]}}
+      - {{name: page, image: "nginx:1.29", ports: [{{port: 80, scope: public}}], jobs: [{{name: tidy, command: [ls]}}]}}
 protected: true
 """
 """Protected, so that most sessions keep a cluster to the end."""

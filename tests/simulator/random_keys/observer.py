@@ -68,6 +68,9 @@ class ObservedApp(GondolierApp):
         _call_before(backend.live, "perform", self._check_operation)
         _call_before(backend.runs, "act", lambda name, place, action, *_: self._check_asked(action, [name, place]))
         _call_before(backend.runs, "deploy", lambda name, *_: self._check_deployment(name))
+        _call_before(
+            backend.applications, "run", lambda _, place, job: self._check_asked("run", [place.split("/")[0], job.job])
+        )
         for action in ("destroy", "abandon"):
             _call_before(backend.runs, action, lambda name, action=action: self._check_asked(action, [name]))
         UndoObserver(backend, self.faults, self.counts)

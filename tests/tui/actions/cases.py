@@ -27,6 +27,7 @@ from tests.tui.actions.places import (
     WORKERS,
     Change,
     Place,
+    backed_up,
     bare,
     drafted,
     empty,
@@ -38,10 +39,12 @@ from tests.tui.actions.places import (
     read_only,
     row,
     running,
+    shippable,
     smallest,
     stopped,
     unchanged,
 )
+from tests.tui.fakes.backups import PASSPHRASE
 from tui.actions.variables import VariablesScreen
 from tui.dialogs.ask import AskScreen
 from tui.dialogs.choose import ChooseScreen
@@ -171,14 +174,20 @@ INTERACTIVE = (
          Refused(_READ_ONLY, GATEWAYS, read_only)),
     Case("set-replicas", POD, AskScreen, ("action_steps", "lab", "web", "set-replicas", 7), ("7", "enter"),
          Refused("web is a bare pod", POD, bare)),
+    Case("ship", POD, AskScreen, ("preview", "lab"), ("end", "2", "enter"),
+         Refused("is deploying", POD, running), shippable),
     Case("passwords", POD, ValueScreen, ("passwords", "lab", "web"), (),
          Refused("has not been deployed yet", POD, never_deployed)),
     Case("jobs", POD, JobsScreen, ("job_runs", "lab", "web"), (),
          Refused("has not been deployed yet", POD, never_deployed)),
+    Case("run-job", POD, ConfirmScreen, ("run", "lab", "web/site", "migrate"), YES,
+         Refused(_READ_ONLY, POD, read_only), shippable),
     Case("run", POD, AskScreen, ("run", "lab", "web", "sh"), ("enter",),
          Refused("has not been deployed yet", POD, never_deployed)),
     Case("describe-containers", HOST, TextScreen, ("describe", "lab", "docker"), (),
          Refused("has no applications", HOST, empty)),
+    Case("restore-data", POD, AskScreen, ("order", "restore", "lab"), (*PASSPHRASE, "enter", *NAMED),
+         Refused(_READ_ONLY, POD, read_only), backed_up),
     Case("stats", HOST, TextScreen, ("usage", "lab", "docker"), (), Refused("has no applications", HOST, empty)),
     Case("container-shell", CONTAINER, MainScreen, ("container_shell", "lab", "docker/cache-1"), (),
          Refused("has not been deployed yet", CONTAINER, never_deployed)),

@@ -4,18 +4,23 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
+from pathlib import Path
 
 from core.actions import LIVE_ACTIONS, Subject
 from core.api.access import Identity, Permission, Role
+from core.api.home.applications import ApplicationProfile, JobProfile, Profile
+from core.api.home.backups import BackupFile, BackupLabel
+from core.api.home.documents import DocumentState
 from core.api.home.versions import ClusterVersions
 from core.api.live.releases import RELEASE_OBJECTS
-from core.api.status import ComponentStatus, NodeStatus, PoolStatus
+from core.api.status import ComponentStatus, DataStatus, NodeStatus, PoolStatus
 from core.api.tables import LiveRow, SourceState, TableQuery
 from core.kube.rows import AnyRow, Metadata
 from core.kube.tables.kinds import SECRET
 from core.kube.tables.server import server_shape
 from tests.tui.fakes.backend import FakeBackend
-from tests.tui.fakes.data import ALPHA, alpha, web
+from tests.tui.fakes.data import ALPHA, NOON, alpha, web
+from tests.tui.fakes.documents import SAMPLE
 from tests.tui.fakes.live import FakeListing
 from tests.tui.fakes.live_data import deployment, listing, listings, live_row, node, pod, pods, releases
 from tui.state.tree import LineKey
@@ -177,6 +182,22 @@ def outdated(fake: FakeBackend) -> None:
     fake.versions.clusters = [
         ClusterVersions("lab", "alpha", "1.36", {"kubernetes": "1.36.4"}, rows["1.36"], ("1.37",))
     ]
+
+
+def shippable(fake: FakeBackend) -> None:
+    """The document declares `web`, whose application has a job."""
+    declared = "  - {kind: KubernetesPod, name: web, cluster: alpha, applications: [{name: site, image: 'site:1'}]}\n"
+    fake.documents.states["lab"] = DocumentState("lab", SAMPLE + declared, None, 1)
+    fake.profiles["web"] = Profile((ApplicationProfile("site", "site:1", jobs=(JobProfile("migrate"),)),))
+
+
+def backed_up(fake: FakeBackend) -> None:
+    """`web` has a claim, which is in one backup."""
+    _put(fake, replace(alpha(), data=(DataStatus("claim", "default/ledger", "kube-2", NOON),)))
+    fake.profiles["web"] = Profile((ApplicationProfile("site", "site:1", claims=("ledger",)),))
+    file = Path(__file__).with_name("lab.backup")
+    fake.backups.directory_list = [file.parent]
+    fake.transfer.files = [BackupFile(file, 1, 2, BackupLabel("lab", NOON, ("alpha",), 1), "")]
 
 
 def largest(fake: FakeBackend) -> None:

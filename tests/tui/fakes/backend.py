@@ -9,6 +9,7 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 
 from core.actions import Selection, action
+from core.api.home.applications import ApplicationProfile, Profile
 from core.api.jobs import JobRequest, JobRun
 from core.api.logs import LogRecord
 from core.api.status import EndpointStatus, EnvironmentStatus, UsageStatus
@@ -57,6 +58,7 @@ class FakeBackend:
     diagnosis: FakeDiagnosis = field(default_factory=FakeDiagnosis)
     statuses: dict[str, EnvironmentStatus] = field(default_factory=dict)
     endpoint_list: dict[str, builtins.list[EndpointStatus]] = field(default_factory=dict)
+    profiles: dict[str, Profile] = field(default_factory=dict)
     catalogue_trouble_list: builtins.list[str] = field(default_factory=builtins.list)
     records: builtins.list[LogRecord] = field(default_factory=builtins.list)
     coming: asyncio.Queue[Sequence[LogRecord]] = field(default_factory=asyncio.Queue)
@@ -149,6 +151,11 @@ class FakeBackend:
         self._call("container_shell", environment, place)
         self.require(environment)
         yield FakeTerminal()
+
+    async def profile(self, environment: str, place: str) -> Profile:
+        self._call("profile", environment, place)
+        self.require(environment)
+        return self.profiles.get(place) or Profile((ApplicationProfile("site", "site:1"),))
 
     async def job_runs(self, environment: str, place: str) -> Sequence[JobRun]:
         self._call("job_runs", environment, place)

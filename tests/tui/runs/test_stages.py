@@ -60,7 +60,9 @@ def test_the_costs_are_shown_while_a_run_waits_and_from_its_record() -> None:
     ]
     run = RunView(RUN)
     run.apply([CostsMeasured(time=NOON, costs=costs, awaited=("db",))])
-    assert summary(run) == [*shown, "Waiting for", "an answer from db"]
+    rows = summary(run)
+    assert [set(rows.pop(number)) for number in (4, 2)] == [{"■"}, {"▲"}]
+    assert rows == [*shown, "Waiting for", "an answer from db"]
     ended = replace(RUN, state="succeeded", ended=NOON)
     assert summary(RunView.recorded(ended, RunRecord(7, "", (), (), costs)))[:3] == shown
 

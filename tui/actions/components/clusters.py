@@ -7,15 +7,12 @@ from collections.abc import Iterator, Sequence
 from core.api.home.versions import ClusterVersions, KnownVersions
 from core.model.parsing.editing import with_value
 from core.model.schema.versions import minor_of
-from tui.actions.drafts import deploy_from_plan, resolve_stale_draft
+from tui.actions.drafts import agrees_with_draft, deploy_from_plan
 from tui.actions.main_view import MainView
 from tui.dialogs.choose import Choice, ChooseScreen
-from tui.dialogs.confirm import ConfirmScreen
-from tui.dialogs.question import Question
 from tui.state.console_actions import Offer
 from tui.state.newer_versions import newer_versions
 from tui.widgets.messages import Notice
-from tui.widgets.text import Tone
 
 _CONTROL_PLANES = (
     Choice("1", "1", "the API is away while this machine is"),
@@ -68,21 +65,9 @@ async def set_control_planes(screen: MainView, offer: Offer) -> None:
 
 async def _plan_with(screen: MainView, environment: str, cluster: str, path: Sequence[str], value: str | int) -> None:
     """Show the plan of the document with another value; the draft's changes are not deployed without asking."""
-    if not await resolve_stale_draft(screen, environment):
-        return
-    state = await screen.shared.backend().documents.state(environment)
 
     def change(text: str) -> str:
         return with_value(text, cluster, path, value)
 
-    joining = ConfirmScreen(screen.shared, _joining(environment, f"{'.'.join(path)} {value} of {cluster}"))
-    if change(state.text) == change(state.deployed or state.text) or await screen.app.push_screen_wait(joining):
+    if await agrees_with_draft(screen, environment, change, f"{'.'.join(path)} {value} of {cluster}"):
         await deploy_from_plan(screen, environment, change)
-
-
-def _joining(environment: str, change: str) -> Question:
-    sentences: list[tuple[str, Tone]] = [
-        (f"Your draft has other changes. They would be deployed together with {change}.", "warn"),
-        ("The plan shows them all. To keep them apart, first deploy or discard the draft.", "text"),
-    ]
-    return Question(f"Plan it with the draft of {environment}?", sentences, "Show the plan")

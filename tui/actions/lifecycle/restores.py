@@ -96,6 +96,12 @@ async def _restore_volume(
     if is_folder(into):
         screen.show_notice(Notice(await restores.extract_volume(file, passphrase, name, expand_path(into)), "ready"))
         return True
+    return await restore_volume(screen, file, passphrase, name, into)
+
+
+async def restore_volume(screen: MainView, file: Location, passphrase: Passphrase, name: str, into: str = "") -> bool:
+    """Restore one volume in an environment; returns whether that has begun."""
+    restores = screen.shared.backend().restores
     point = await restores.volume_point(file, passphrase, VolumeChoice(name, into))
     secret, describe = point.passphrase.encode(), partial(restores.describe_restore, point)
     order = Order(RESTORE, file=str(point.file), passphrase=secret, volumes=True, volume=name, into=into)

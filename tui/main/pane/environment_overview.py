@@ -9,6 +9,7 @@ from core.api.data_ages import age_of_copy, data_title
 from core.api.health import BACKUPS_ON_SCHEDULE, impact_parts
 from core.api.home.versions import KnownVersions
 from core.api.status import EndpointStatus
+from tui.main.pane.application_page import ApplicationPage, answer_text
 from tui.main.pane.facts import detail_rows, machines_of, member_rows, parts_of
 from tui.main.pane.hints import Hints
 from tui.main.pane.other_workloads import fault_rows, others_overview
@@ -32,6 +33,7 @@ def environment_overview(line: TreeLine, readings: Readings, shared: SharedState
     if line.kind in ("undeclared", "fault"):
         return others_overview(line, readings.diagnosis.value or "", hints)
     own = line.component if line.is_component else None
+    page = ApplicationPage(line, line.component, readings, hints, now) if line.has_page and line.component else None
     routine = {
         "Usage": [*usage_rows(line, shared), *container_rows(line, readings.containers, shared.glyphs)],
         "Upkeep": list(_upkeep_rows(line, readings, hints, now)),
@@ -42,13 +44,16 @@ def environment_overview(line: TreeLine, readings: Readings, shared: SharedState
         "Components": list(component_rows(line)),
     }
     sections: dict[str, Sequence[Row]] = {
-        ADDRESSES: list(_address_rows(line, readings, hints)),
+        ADDRESSES: list(_address_rows(line, readings, hints, page)),
+        **(page.sections() if page else {}),
         "If this machine dies": list(_impact_rows(line)),
         **(routine | health if line.state == "ready" else health | routine),
         **member_rows(line),
         "Details": [*detail_rows(line), Row("no diagnosis", readings.diagnosis.trouble)],
     }
-    return verdict(line, readings.diagnosis.value or "", hints, now)._replace(sections=sections)
+    top = verdict(line, readings.diagnosis.value or "", hints, now)
+    summary = ", ".join(filter(None, (answer_text(line) if page else "", top.summary)))
+    return top._replace(summary=summary, sections=sections, section_keys=page.section_keys() if page else {})
 
 
 def _impact_rows(line: TreeLine) -> Iterator[Row]:
@@ -57,7 +62,7 @@ def _impact_rows(line: TreeLine) -> Iterator[Row]:
         yield from (Row(label, names) for label, names in parts.items())
 
 
-def _address_rows(line: TreeLine, readings: Readings, hints: Hints) -> Iterator[Row]:
+def _address_rows(line: TreeLine, readings: Readings, hints: Hints, page: ApplicationPage | None) -> Iterator[Row]:
     if line.kind in ("control-plane", "workers", "pool", "machine", "other"):
         return
     if readings.endpoints.value is None:
@@ -67,17 +72,17 @@ def _address_rows(line: TreeLine, readings: Readings, hints: Hints) -> Iterator[
     ports = widest_by_port(endpoints)
     shown = ports[:_MOST_ADDRESSES]
     width = max((len(address_of(port[0])) for port in shown), default=0)
-    yield from (_address_row(line, port, width) for port in shown)
+    yield from (_address_row(line, port, width, page.audience(port[0]) if page else "") for port in shown)
     if not ports:
         yield Row("", (Span(no_endpoints(line), "dim"),))
     elif shown != ports and (key := hints.binding("pane.endpoints", "")[:1]):
         yield Row("", (Span("press ", "dim"), *key, Span(f" for all {len(ports)} ports", "dim")))
 
 
-def _address_row(line: TreeLine, port: Sequence[EndpointStatus], width: int) -> Row:
+def _address_row(line: TreeLine, port: Sequence[EndpointStatus], width: int, audience: str) -> Row:
     first, (address, *others) = port[0], map(address_of, port)
     value = ((Link if "://" in address else Span)(address), Span(" " * (width - len(address))))
-    note = first.scope + (f", also {', '.join(others)}" if others else "")
+    note = (audience or first.scope) + (f", also {', '.join(others)}" if others else "")
     return Row(name_of(first), value, state_behind(line, first), (Span(note, "dim"),))
 
 

@@ -19,7 +19,9 @@ from tui.widgets.glyphs import FAULTS
 
 if TYPE_CHECKING:
     from core.api.backend import ConsoleApi
+    from core.api.home.applications import Profile
     from core.api.home.versions import KnownVersions
+    from core.api.jobs import JobRun
 
 S = TypeVar("S")
 T = TypeVar("T")
@@ -27,6 +29,12 @@ T = TypeVar("T")
 _REFRESH_SECONDS = 15.0
 _CURSOR_DELAY = 0.4
 """Seconds before a cluster or machine is asked, so that moving past a line sends it no requests."""
+
+_PASSING_DELAY = 0.05
+"""The same for what the home answers."""
+
+_JOBS_SECONDS = 5
+"""A new status, such as that after a job's start, has the runs of jobs read again at most so often."""
 
 
 class Reading(Generic[S, T]):
@@ -71,6 +79,8 @@ class Readings:
         self.versions: Reading[str, KnownVersions] = Reading(api.versions.known)
         self.diagnosis = Reading(self._diagnose)
         self.containers = Reading(self._measure)
+        self.profile = Reading(self._read_profile)
+        self.job_runs = Reading(self._read_job_runs)
 
     def follow(self, owner: Widget, changed: Callable[[], None], line: TreeLine | None) -> None:
         """Read what belongs to this line; a context needs none of it."""
@@ -82,6 +92,19 @@ class Readings:
         is_broken = line is not None and line.shown_state in FAULTS
         self.diagnosis.follow(owner, changed, unhealthy_target(line) if is_broken else None)
         self.containers.follow(owner, changed, _running_host(line))
+        place = _application(line)
+        self.profile.follow(owner, changed, place, status and status.status)
+        has_jobs = self.profile.value is not None and any(each.jobs for each in self.profile.value.applications)
+        occasion = status and (status.status, status.taken // _JOBS_SECONDS)
+        self.job_runs.follow(owner, changed, place if has_jobs else None, occasion)
+
+    async def _read_profile(self, place: tuple[str, str]) -> Profile:
+        await asyncio.sleep(_PASSING_DELAY)
+        return await self._api.applications.profile(*place)
+
+    async def _read_job_runs(self, place: tuple[str, str]) -> Sequence[JobRun]:
+        await asyncio.sleep(_CURSOR_DELAY)
+        return await self._api.applications.job_runs(*place)
 
     async def _measure(self, host: tuple[str, str]) -> Sequence[UsageStatus]:
         await asyncio.sleep(_CURSOR_DELAY)
@@ -91,6 +114,13 @@ class Readings:
         await asyncio.sleep(_CURSOR_DELAY)
         diagnosis = await self._api.diagnosis.explain(target)
         return "" if diagnosis.health == "good" else diagnosis.reason
+
+
+def _application(line: TreeLine | None) -> tuple[str, str] | None:
+    """The environment and the place of a line that has an application's page."""
+    if line is None or line.component is None or not (line.has_page and line.environment.deployed):
+        return None
+    return line.environment.environment, f"{line.component.name}/{line.instance}".rstrip("/")
 
 
 def _running_host(line: TreeLine | None) -> tuple[str, str] | None:

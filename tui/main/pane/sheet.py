@@ -28,7 +28,7 @@ class Row(NamedTuple):
 
 
 class Sheet(NamedTuple):
-    """An overview: the state of a line, the `causes` of its faults, the `keys` that help, and rows by title."""
+    """An overview: the state of a line, the `causes` of its faults, the `keys` that help, and its sections."""
 
     state: State
     headline: str
@@ -36,6 +36,7 @@ class Sheet(NamedTuple):
     causes: Sequence[str] = ()
     keys: Sequence[Line] = ()
     sections: Mapping[str, Sequence[Row]] = {}
+    section_keys: Mapping[str, Sequence[Line]] = {}
 
 
 def sheet_lines(sheet: Sheet, width: int, glyphs: Glyphs) -> list[Line]:
@@ -49,7 +50,7 @@ def sheet_lines(sheet: Sheet, width: int, glyphs: Glyphs) -> list[Line]:
     lines += _flow([(_INDENT,)], sheet.keys, _INDENT, width)
     for title, rows in sections.items():
         if rows:
-            lines += [EMPTY, (Span(f"{title} ", "title"), Span(glyphs.rule * (width - len(title) - 1), "dim"))]
+            lines += [EMPTY, _title(title, sheet.section_keys.get(title, ()), width, glyphs)]
             lines += chain.from_iterable(_row_lines(row, label_width, width, glyphs) for row in rows)
     return [fit(_folded(line, glyphs), width, glyphs.ellipsis) for line in lines if line != (_INDENT,)]
 
@@ -72,6 +73,11 @@ def glance_lines(sheet: Sheet, width: int, glyphs: Glyphs) -> list[Line]:
 def _headline(sheet: Sheet, glyphs: Glyphs) -> Line:
     tone: Tone = TONE_OF[sheet.state] if sheet.state in FAULTS else "strong"
     return (glyphs.mark(sheet.state), Span(f" {sheet.headline}", tone), Span(f"   {sheet.summary}", "dim"))
+
+
+def _title(title: str, keys: Sequence[Line], width: int, glyphs: Glyphs) -> Line:
+    ending = tuple(span for key in keys if key for span in (_INDENT, *key))
+    return (Span(f"{title} ", "title"), Span(glyphs.rule * (width - len(title) - 1 - width_of(ending)), "dim"), *ending)
 
 
 def _row_lines(row: Row, label_width: int, width: int, glyphs: Glyphs) -> list[Line]:

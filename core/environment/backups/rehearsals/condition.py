@@ -46,11 +46,18 @@ def _applications(environment: Environment) -> set[str]:
 def rehearsal_conditions(
     store: Store, environment: Environment, statuses: Mapping[str, Status | None]
 ) -> tuple[ConditionStatus, ...]:
-    """The condition `BackupRehearsed`, once there was a rehearsal. Each machine's last one counts, of either sort."""
-    recorded, machines = recorded_rehearsals(store, environment), store.machines.list(environment.name)
+    """The condition `BackupRehearsed`, once there was a rehearsal."""
+    return condition_of(last_rehearsals(store, environment, statuses), time.time())
+
+
+def last_rehearsals(
+    store: Store, environment: Environment, statuses: Mapping[str, Status | None], component: str | None = None
+) -> list[Rehearsal]:
+    """The results of each machine's last rehearsal, of either sort; with a component, only those of its machines."""
+    recorded, machines = recorded_rehearsals(store, environment), store.machines.list(environment.name, component)
     scheduled = {machine: status.rehearsals for machine, status in statuses.items() if status}
     newest = (max(recorded.get(each.name, ()), scheduled.get(each.name, ()), key=_ended) for each in machines)
-    return condition_of([result for results in newest for result in results], time.time())
+    return [result for results in newest for result in results]
 
 
 def _ended(results: Sequence[Rehearsal]) -> float:
