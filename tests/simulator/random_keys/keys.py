@@ -18,15 +18,20 @@ _KINDS = (
     *("pods", "pods all", "pods @all", "deployments", "nodes", "services", "events", "secrets", "namespaces"),
     *("cronjobs", "jobs", "pv", "workloads", "users", "find web", "compare default kube-system", "nonsense"),
 )
-_CHANGED = ("deployments all", "services all", "configmaps all", "nodes")
-_CHANGES = (("plus",), ("C", "y"), ("number_sign", *"tier=web", "enter"), ("delete", "tab", "enter"))
-_UNDOS = (("ctrl+u", "y"), ("ctrl+u", "y"), ("J", "u", "y"))
 _WORDS = ("lab", "web", "2", "0", "[red]", "(", "a|b", "cpu>1", "日本", "ж")
 _PLANNING_KEYS = ("D", "P", "U", "equals_sign", "plus", "minus")
 _PAUSES = (0, 0, 0, 0.002, 0.01, 0.05, 0.2)
 
 READ = ""
 """Stands between keys where the user waits for a plan."""
+
+_CHANGES = (
+    ("deployments all", ("plus",)),
+    ("nodes", ("C", "y")),
+    *((kind, ("number_sign", *"tier=web", "enter")) for kind in ("pods all", "nodes")),
+    *((kind, ("delete", READ, "tab", "enter")) for kind in ("deployments all", "services all", "configmaps all")),
+)
+_UNDOS = (("ctrl+u", READ, "y"), ("ctrl+u", READ, "y"), ("colon", *"journal", "enter", READ, "u", READ, "y"))
 
 SIZES = ((80, 24), (80, 24), (110, 28), (160, 45), (30, 8))
 
@@ -39,6 +44,7 @@ def draw_keys(random: Random, offered: Sequence[Action]) -> list[str]:
     answer = random.choice([["y"], ["enter"], ["tab", "enter"], [*random.choice(_WORDS), "enter"]])
     first, second = (["colon", *kind, "enter"] for kind in random.choices(_KINDS, k=2))
     opening = [action.key] if action.key else ["ctrl+p", *action.id, "enter"]
+    table, change = random.choice(_CHANGES)
     weighted = [
         (30, [random.choice(_BOUND)]),
         (20, [random.choice(_OFTEN)]),
@@ -53,7 +59,7 @@ def draw_keys(random: Random, offered: Sequence[Action]) -> list[str]:
         (3, ["colon", *random.choice(list(COMMANDS)), "enter"]),
         (3, ["ctrl+p", *action.id, "enter", *answer]),
         (3, ["escape"] * 3),
-        (2, ["colon", *random.choice(_CHANGED), "enter", *random.choice(_CHANGES), *random.choice(_UNDOS)]),
+        (3, ["escape", "colon", *table, "enter", READ, *change, READ, *random.choice(_UNDOS)]),
         (2, [*random.choice(_UNDOS)]),
         (2, ["slash", *random.choice(_WORDS), "enter"]),
     ]

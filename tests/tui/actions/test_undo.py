@@ -21,6 +21,7 @@ from tui.compare.preview_screen import PreviewScreen
 from tui.dialogs.ask import AskScreen
 from tui.runs.journal_screen import JournalScreen
 from tui.runs.journal_table import journal_rows
+from tui.state.operations import Operation
 from tui.widgets.line_view import LineView
 
 pytestmark = pytest.mark.usefixtures("live_objects")
@@ -60,6 +61,15 @@ async def test_the_notice_offers_an_undo_that_shows_its_differences(console: Ope
         assert [kept.is_undone for kept in fake.undo.kept] == [False, False, True]
         await driven.press("ctrl+u")
         await driven.until(lambda: "nothing to undo" in driven.notice)
+
+
+async def test_an_undo_waits_for_the_action_just_before_it(console: Open, fake: FakeBackend) -> None:
+    fake.undo.shown, operation = BACK, Operation("Add a replica", NOON)
+    async with console() as driven:
+        driven.main.operations.all.append(operation)
+        await driven.press("ctrl+u")
+        fake.undo.kept, operation.ended = [SCALED], NOON
+        await page(driven, text="replicas")
 
 
 async def test_a_refused_undo_shows_why_and_takes_no_yes(console: Open, fake: FakeBackend) -> None:

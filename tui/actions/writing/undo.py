@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+from contextlib import suppress
 from datetime import datetime
 from functools import partial
 from typing import TYPE_CHECKING
@@ -15,13 +17,24 @@ from tui.widgets.messages import Notice
 if TYPE_CHECKING:
     from tui.actions.main_view import MainView
 
+_PATIENCE = 5.0
+
 
 async def undo_latest(screen: MainView) -> Notice | None:
     """Undo this console's latest action that is not undone yet, so that each repetition goes one further back."""
+    await _await_operations(screen)
     for kept in await screen.shared.backend().undo.find():
         if kept.is_own and not kept.is_undone and kept.action != REVERT:
             return await undo(screen, kept)
     return Notice("this console has nothing to undo; earlier actions are in :journal", "unknown")
+
+
+async def _await_operations(screen: MainView) -> None:
+    """Right after `+`, the user means that scaling, which may not have ended yet. A drain is not waited for."""
+    with suppress(TimeoutError):
+        async with asyncio.timeout(_PATIENCE):
+            while screen.operations.running or any(worker.group == "actions" for worker in screen.app.workers):
+                await asyncio.sleep(0.02)
 
 
 async def undo(screen: MainView, kept: Undoable) -> Notice | None:
