@@ -10,6 +10,7 @@ from core.api.objects import Target
 from tui.dialogs.text import TextScreen
 from tui.state.console_actions import Offer
 from tui.state.shared import SharedState, describe_error
+from tui.widgets.text import Line
 
 if TYPE_CHECKING:
     from tui.actions.main_view import MainView
@@ -17,8 +18,6 @@ if TYPE_CHECKING:
 
 class VariablesScreen(TextScreen):
     """Hides the values of Secrets until the user asks for them."""
-
-    KEYS = (("x", "Secrets"), *TextScreen.KEYS)
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("x", "reveal", "Show or hide the values of Secrets", id="variables.reveal")
@@ -28,6 +27,9 @@ class VariablesScreen(TextScreen):
         super().__init__(shared, f"variables of {pod.name}", self._read_variables, "describe")
         self._pod = pod
         self._reveal = False
+
+    def keys(self, width: int) -> Line:
+        return self.hint_line([("x", "Secrets"), *self.KEYS], width)
 
     def action_reveal(self) -> None:
         self._reveal = not self._reveal

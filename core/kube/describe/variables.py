@@ -103,10 +103,9 @@ def _referred(pod: Object, container: Object, entry: Object, sources: Sources) -
         return None if is_missing and reference.get("optional") else _Variable(None, f"{' '.join(source)} {problem}")
     if path := value_at(entry, "fieldRef", "fieldPath"):
         return _Variable(_field(pod, path), path)
-    if reference := entry.get("resourceFieldRef"):
-        return _resource(
-            next(iter(containers_of(pod, reference.get("containerName") or container["name"])), {}), reference
-        )
+    if resource := entry.get("resourceFieldRef"):
+        named = containers_of(pod, resource.get("containerName") or container["name"])
+        return _resource(named[0] if named else {}, resource)
     return _Variable(None, f"{', '.join(entry)}, which only its node can read")
 
 
