@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from tui.actions.drafts import open_form
 from tui.actions.new_environment import new
+from tui.widgets.background_work import show_wait
 
 if TYPE_CHECKING:
     from tui.actions.main_view import MainView
@@ -16,6 +17,7 @@ _DEMO, _LOCAL = "demo", "lab"
 async def start_demo(screen: MainView) -> None:
     """Deploy the sample document on simulated machines, and follow the run."""
     api = screen.shared.backend()
+    show_wait(f"{_DEMO}: starting the run", can_cancel=False)
     await api.documents.save(await api.documents.sample(_DEMO))
     await api.runs.deploy(_DEMO)
     screen.action_retry()

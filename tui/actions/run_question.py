@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
@@ -15,13 +16,12 @@ from tui.dialogs.confirm import ConfirmScreen
 from tui.dialogs.question import Question
 from tui.dialogs.questions import question as question_of
 from tui.state.console_actions import Offer
-from tui.widgets.text import Tone, format_count
+from tui.widgets.text import Tone
 
 if TYPE_CHECKING:
     from tui.actions.main_view import MainView
 
-_MOST_WARNINGS = 2
-"""More would push the summary off a small screen."""
+_SOURCE = re.compile(r" – https://\S+$")
 
 
 async def confirm_run(screen: MainView, title: str, planned: Callable[[], Awaitable[Question]]) -> bool:
@@ -71,16 +71,13 @@ async def confirm_action(screen: MainView, offer: Offer) -> bool:
 
 
 def with_plan(question: Question, steps: Sequence[PlanStep], warnings: Sequence[str] | None = None) -> Question:
-    """Add the summary and the first warnings; Enter alone then removes and loses nothing."""
-    warnings = _warnings(steps) if warnings is None else warnings
-    sentences: list[tuple[str, Tone]] = [(text, "warn") for text in warnings[:_MOST_WARNINGS]]
-    if rest := len(warnings[_MOST_WARNINGS:]):
-        sentences.append((f"and {format_count(rest, 'more warning')} in the plan", "warn"))
+    """Add the summary and the warnings, without their sources; Enter alone then removes and loses nothing."""
+    texts = [_SOURCE.sub("", text) for text in (_warnings(steps) if warnings is None else warnings)]
     if not steps:
-        sentences.insert(0, ("Nothing to do: everything matches the document.", "text"))
+        nothing: tuple[str, Tone] = ("Nothing to do: everything matches the document.", "text")
+        return replace(question, sentences=[nothing, *question.sentences], warnings=texts)
     is_risky = question.defaults_to_no or any(step.trouble for step in steps) or _does(steps, "Removes", "Loses")
-    summary = plan_summary(steps) if steps else {}
-    return replace(question, summary=summary, sentences=[*sentences, *question.sentences], defaults_to_no=is_risky)
+    return replace(question, summary=plan_summary(steps), warnings=texts, defaults_to_no=is_risky)
 
 
 def _without_plan(question: Question, trouble: Trouble) -> Question:

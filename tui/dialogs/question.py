@@ -18,7 +18,7 @@ from tui.widgets.background_work import start_worker
 from tui.widgets.containers import Scroll
 from tui.widgets.dialog import Dialog
 from tui.widgets.strip_line import StripLine
-from tui.widgets.text import EMPTY, Line, Span, Tone, wrap_text
+from tui.widgets.text import EMPTY, Line, Span, Tone, format_count, wrap_text
 from tui.widgets.untrusted_text import plain_title
 
 if TYPE_CHECKING:
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 class Question:
     """A question; with `defaults_to_no`, the focus is on the answer that changes nothing.
 
-    The `summary` of a plan stands above the sentences.
+    The `summary` of a plan stands above the sentences, and its `warnings` below them, as far as the screen has room.
     """
 
     title: str
@@ -38,7 +38,11 @@ class Question:
     no: str = "Cancel"
     defaults_to_no: bool = False
     summary: Mapping[Verb, str] = field(default_factory=dict)
+    warnings: Sequence[str] = ()
 
+
+_FRAME_HEIGHT = 6
+"""The lines of a question's frame and answers."""
 
 SUSPEND = "First suspend what would revert the change"
 """The description of the key for `action_suspend`."""
@@ -115,13 +119,25 @@ class QuestionScreen(Dialog[ScreenResultType], inherit_bindings=False):
             self._show_caution(Caution([describe_error(error)]))
 
     def _build_lines(self, width: int) -> list[Line]:
-        glyphs = self.shared.glyphs
-        lines = [
-            row
-            for text, tone in self.question.sentences
-            for row in wrap_text((Span(""),), glyphs.fold(text), width, tone)
-        ]
-        return [*self._summary_lines(width), *lines, *self._caution_lines(width)]
+        glyphs, sentences = self.shared.glyphs, self.question.sentences
+        wrapped = [wrap_text((Span(""),), glyphs.fold(text), width, tone) for text, tone in sentences]
+        # The command line stays last.
+        command = wrapped.pop() if sentences and sentences[-1][1] == "dim" else []
+        lines = [*self._summary_lines(width), *(row for rows in wrapped for row in rows)]
+        room = self.app.size.height - _FRAME_HEIGHT - len(lines) - len(command)
+        return [*lines, *self._warning_lines(width, room), *command, *self._caution_lines(width)]
+
+    def _warning_lines(self, width: int, room: int) -> list[Line]:
+        """Whole warnings, and the number of those that would push the answers off the screen."""
+        glyphs, warnings, lines = self.shared.glyphs, self.question.warnings, list[Line]()
+        mark = (glyphs.mark("degraded"), Span(" "))
+        for number, text in enumerate(warnings):
+            wrapped, left = wrap_text(mark, glyphs.fold(text), width, "warn"), len(warnings) - number
+            if len(lines) + len(wrapped) + (left > 1) > room:
+                rest = f"{format_count(left, 'more warning' if lines else 'warning')} in the plan"
+                return [*lines, (*mark, Span(rest, "warn"))]
+            lines += wrapped
+        return lines
 
     def _summary_lines(self, width: int) -> list[Line]:
         if not self.question.summary:

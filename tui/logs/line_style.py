@@ -41,7 +41,7 @@ _TONE_OF: Mapping[Severity, Tone] = {
 _TEMPLATE = re.compile(r"-[bcdfghjklmnpqrstvwxz2456789]{8,10}(?=-[bcdfghjklmnpqrstvwxz2456789]{5}(?:/|$))")
 """The template hash of a Deployment in a pod's name, in the alphabet that Kubernetes uses."""
 
-_NAME_TONES: tuple[Tone, ...] = ("accent", "title", "key", "good", "working", "stale")
+_NAME_TONES: tuple[Tone, ...] = ("accent", "title", "good", "stale", "working", "strong")
 TERM_TONES: tuple[Tone, ...] = ("term-a", "term-b", "term-c")
 
 

@@ -10,8 +10,8 @@ from core.api.objects import ClusterRef, Target
 from core.api.status import EnvironmentStatus
 from tui.main.environment_tree import EnvironmentTree
 from tui.main.pane.focus import FocusKeeper
+from tui.main.pane.layout import PaneLayout
 from tui.main.pane.pane import Pane
-from tui.main.pane_layout import PaneLayout
 from tui.state.pane_tabs import Tab, title_of_tab
 from tui.state.shared import SharedState
 from tui.state.statuses import EnvironmentStatuses

@@ -120,7 +120,8 @@ class MainScreen(BaseScreen, inherit_bindings=False):
 
     def compose(self) -> ComposeResult:
         # Textual sets this class only after the first layout, and then styles every widget again.
-        self.add_class("-wide" if self.app.size.width >= _WIDE else "-narrow", update=False)
+        self._was_narrow = self.app.size.width < _WIDE
+        self.add_class("-narrow" if self._was_narrow else "-wide", update=False)
         glyphs = self.shared.glyphs
         yield HeaderLine(glyphs, id="header")
         with SideBySide(id="body"):
@@ -200,6 +201,9 @@ class MainScreen(BaseScreen, inherit_bindings=False):
         self.panes.fit_tree()
         for line in self.query_children(KeyLine):
             line.fit_height()
+        if self._was_narrow != (is_narrow := self.app.size.width < _WIDE):
+            self._was_narrow = is_narrow
+            self.call_after_refresh(self.offers_changed)
 
     def on_screen_resume(self) -> None:
         self.focus_keeper.repair()

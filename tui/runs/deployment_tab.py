@@ -14,13 +14,12 @@ from core.progress.run_view import RunView
 from core.support.errors import NotFound
 from tui.dialogs.pane_tab import PaneTab
 from tui.runs.report import newest
-from tui.runs.run_pane import KEYS as RUN_KEYS
 from tui.runs.run_pane import RunPane
 from tui.state.shared import SharedState, describe_error
 from tui.state.tree import TreeLine
 from tui.widgets.background_work import start_worker
 from tui.widgets.batches import batches
-from tui.widgets.messages import Notice
+from tui.widgets.messages import Notice, SelectionChanged
 
 
 class DeploymentTab(PaneTab):
@@ -29,8 +28,6 @@ class DeploymentTab(PaneTab):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("r", "screen.act('deploy')", "Run again", id="deployment.again"),
     ]
-
-    KEYS = (*RUN_KEYS, ("r", "Run again"), ("o", "Open an address"))
 
     def __init__(self, shared: SharedState) -> None:
         super().__init__(shared, id="deployment")
@@ -63,6 +60,10 @@ class DeploymentTab(PaneTab):
             self._read()
         elif status is not self._status:
             self._update()
+
+    def on_run_pane_keys_changed(self) -> None:
+        self.KEYS = self.run_pane.keys
+        self.post_message(SelectionChanged())
 
     def on_show(self) -> None:
         # A hidden tab gets no updates.

@@ -8,6 +8,7 @@ from typing import ClassVar
 
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
+from textual.message import Message
 from textual.widget import Widget
 
 from core.api.status import EndpointStatus, ReportLine
@@ -22,8 +23,8 @@ from tui.widgets.messages import Notice
 from tui.widgets.strip_line import StripLine
 from tui.widgets.text import Line, Span
 
-KEYS = (("enter", "Open"), ("m", "Stages or report"), ("n", "Next failure"), ("f", "Warnings"))
-"""The keys of a run."""
+_KEYS = (("enter", "Open"), ("m", "Stages or report"), ("f", "Warnings"))
+"""The keys of every run."""
 
 _HEIGHT_FOR_BOTH = 32
 """From this height on, the report of a run in progress streams below its stages."""
@@ -45,6 +46,9 @@ class RunPane(Stack):
         Binding("n", "failed_step", "Details of the next failed step", id="run.failed"),
     ]
 
+    class KeysChanged(Message):
+        """Other keys do something now."""
+
     def __init__(self, shared: SharedState, *, latest: bool) -> None:
         super().__init__()
         self.shared = shared
@@ -53,6 +57,7 @@ class RunPane(Stack):
         self._latest = latest
         self.instead = ""
         self._failed = 0
+        self._announced: list[tuple[str, str]] = []
         self._only_report = False
 
     def compose(self) -> ComposeResult:
@@ -76,6 +81,20 @@ class RunPane(Stack):
         """The widget that takes the keys."""
         return self.report if self._only_report else self.stages
 
+    @property
+    def keys(self) -> list[tuple[str, str]]:
+        """The keys that do something for this run."""
+        if self.run is None:
+            return []
+        failure = [("n", "Next failure")] if self.run.failed else []
+        has_address = web_addresses(self.stages.surroundings.endpoints)
+        return [*failure, *_KEYS, *([("o", "Open an address")] if has_address else [])]
+
+    def _announce_keys(self) -> None:
+        if (keys := self.keys) != self._announced:
+            self._announced = keys
+            self.post_message(self.KeysChanged())
+
     def show_run(self, environment: str, run: RunView | None, instead: str = "") -> None:
         """Show the stages of another run or, if `run` is None, the sentence `instead`."""
         self.environment, self.run, self.instead = environment, run, instead
@@ -88,11 +107,13 @@ class RunPane(Stack):
         """Add the environment's addresses to the summary."""
         self.stages.surroundings = replace(self.stages.surroundings, endpoints=endpoints)
         self.stages.changed()
+        self._announce_keys()
 
     def changed(self, new_lines: Sequence[ReportLine] = ()) -> None:
         """Update everything after events of the run."""
         self.report.add(new_lines)
         self._arrange()
+        self._announce_keys()
         self.tick()
 
     def tick(self) -> None:

@@ -11,17 +11,18 @@ from textual.widget import Widget
 from core.api.status import DeploymentStatus
 from core.progress.run_view import RunView
 from tui.dialogs.page import Page
-from tui.runs.run_pane import KEYS as RUN_KEYS
 from tui.runs.run_pane import RunPane
 from tui.state.shared import SharedState, describe_error
 from tui.widgets.background_work import start_worker
+from tui.widgets.key_strip import KeyStrip
+from tui.widgets.text import Line
 
 
 class RunScreen(Page[None], inherit_bindings=False):
     """Shows the recorded steps and report of a run."""
 
     NAME = "run"
-    KEYS = (*RUN_KEYS, ("esc", "Back"))
+    KEYS = (("esc", "Back"),)
     HEADED = False
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -47,3 +48,9 @@ class RunScreen(Page[None], inherit_bindings=False):
             self.show_notice(describe_error(error))
             return
         self.query_one(RunPane).show_run(self._environment, RunView.recorded(self._deployment, record))
+
+    def keys(self, width: int) -> Line:
+        return self.hint_line([*self.query_one(RunPane).keys, *self.KEYS], width)
+
+    def on_run_pane_keys_changed(self) -> None:
+        self.query_one(KeyStrip).show_keys(lambda width: [self.keys(width)])

@@ -24,11 +24,12 @@ class Operation:
     ended: float | None = None
     undo: str = ""
     """The id under which it can be undone."""
-    limit: asyncio.Timeout = field(default_factory=lambda: asyncio.timeout(None), compare=False)
+    limit: asyncio.Timeout | None = None
+    """What interrupts it while it runs."""
 
     def cancel(self) -> None:
         """Stop the operation, unless it has ended."""
-        if self.ended is None and not self.limit.expired():
+        if self.ended is None and self.limit is not None and not self.limit.expired():
             self.limit.reschedule(0)
 
     @property
@@ -87,7 +88,7 @@ class Operations:
         self.all.append(operation)
         self.changed(operation)
         try:
-            async with operation.limit:
+            async with asyncio.timeout(None) as operation.limit:
                 async for update in live.perform(action, targets, arguments):
                     self._record(operation, update)
         except asyncio.CancelledError:
@@ -95,7 +96,7 @@ class Operations:
             self.changed(operation)
             raise
         except Exception as error:
-            if operation.limit.expired():
+            if operation.limit is not None and operation.limit.expired():
                 operation.end("degraded", _CANCELLED, self._clock())
             else:
                 operation.end("failed", describe_error(error), self._clock())

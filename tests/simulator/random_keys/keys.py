@@ -19,7 +19,7 @@ _KINDS = (
     *("cronjobs", "jobs", "pv", "workloads", "users", "find web", "compare default kube-system", "nonsense"),
 )
 _WORDS = ("lab", "web", "2", "0", "[red]", "(", "a|b", "cpu>1", "日本", "ж")
-_PLANNING_KEYS = ("D", "P", "U", "equals_sign", "plus", "minus")
+_PLANNING = (("D",), ("P",), ("U", "enter"), ("equals_sign", "down", "enter"), ("plus",), ("minus",))
 _PAUSES = (0, 0, 0, 0.002, 0.01, 0.05, 0.2)
 
 READ = ""
@@ -45,6 +45,7 @@ def draw_keys(random: Random, offered: Sequence[Action]) -> list[str]:
     first, second = (["colon", *kind, "enter"] for kind in random.choices(_KINDS, k=2))
     opening = [action.key] if action.key else ["ctrl+p", *action.id, "enter"]
     table, change = random.choice(_CHANGES)
+    to_a_line = [*["escape"] * 3, "home", *["down"] * random.randint(0, 4)]
     weighted = [
         (30, [random.choice(_BOUND)]),
         (20, [random.choice(_OFTEN)]),
@@ -53,7 +54,7 @@ def draw_keys(random: Random, offered: Sequence[Action]) -> list[str]:
         (12, [action.key or "plus", *answer] * random.randint(1, 2)),
         (6, answer),
         (5, [*opening, READ, *answer, READ, random.choice(["escape", "D"])]),
-        (2, [random.choice(_PLANNING_KEYS), "enter", READ, random.choice(["escape", "D", "y"])]),
+        (2, [*to_a_line, *random.choice(_PLANNING), READ, random.choice(["escape", "D", "y"])]),
         (3, first),
         (2, [*first, random.choice(_OFTEN), *second]),
         (3, ["colon", *random.choice(list(COMMANDS)), "enter"]),

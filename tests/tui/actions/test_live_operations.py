@@ -195,13 +195,13 @@ async def test_a_missing_permission_is_reported_before_the_confirmation(console:
         assert not performed(fake)
 
 
-async def test_guardrails_dim_an_action_or_ask_for_the_name(console: Open, fake: FakeBackend) -> None:
+async def test_guardrails_hide_an_action_or_ask_for_the_name(console: Open, fake: FakeBackend) -> None:
     fake.live.rails = Guardrails((Guardrail(actions=("delete",), deny=True, reason="ask Ada"), Guardrail(confirm=True)))
     async with console((600, 24)) as driven:
         await driven.select("lab", "alpha")
         await run_command(driven, "deployments")
         await driven.until(lambda: "Rolling restart" in driven.keys)
-        await driven.until(lambda: "(del) Delete" in driven.keys)
+        await driven.until(lambda: "del Delete" not in driven.keys)
         await driven.press("delete")
         await driven.until(lambda: "refuses this: ask Ada" in driven.notice)
         await driven.press("plus")

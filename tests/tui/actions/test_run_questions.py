@@ -165,3 +165,12 @@ async def test_a_drain_is_cancelled_in_its_list_and_on_the_main_screen(
         await driven.press("y")
         await driven.until(lambda: evicting.was_cancelled and "cancelled" in driven.notice)
         assert "K Cancel" not in driven.keys
+
+
+async def test_warnings_leave_room_for_the_answers(console: Open, fake: FakeBackend) -> None:
+    fake.runs.plan = replace(RESTARTING, risks=tuple(f"risk {n} – https://example.org/{n}" for n in range(30)))
+    async with console((80, 24)) as driven:
+        await driven.press("D")
+        await driven.until(lambda: "y Deploy" in screen_text(driven.app))
+        text = screen_text(driven.app)
+    assert "Restarts" in text and "risk 0" in text and "more warnings in the plan" in text and "https" not in text

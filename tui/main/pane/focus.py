@@ -10,8 +10,8 @@ from textual.widget import Widget
 
 from core.api.objects import Target
 from tui.main.environment_tree import EnvironmentTree
+from tui.main.pane.layout import PaneLayout
 from tui.main.pane.pane import Pane
-from tui.main.pane_layout import PaneLayout
 from tui.widgets.line_list import LineList
 
 if TYPE_CHECKING:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from rich.style import Style
@@ -15,6 +15,16 @@ from tui.widgets.text import Coloured, Line, Span, truncate, width_of
 
 _MIN_TITLE = 3
 """A title is shortened to this number of cells at the least, or omitted."""
+
+
+def _shortenings(titles: Sequence[str], *, evenly: bool) -> Iterator[tuple[int, list[int]]]:
+    """Ever narrower gaps and lengths of titles; unless `evenly`, the first ones stay whole at the cost of the last."""
+    lengths = list(map(len, titles))
+    yield from ((gap, lengths) for gap in (2, 1, 0))
+    for number in reversed(range(0 if evenly else len(titles))):
+        yield 0, (lengths := [*lengths[:number], 0, *lengths[number + 1 :]])
+    yield from ((0, [letters] * len(titles)) for letters in range(max(lengths), _MIN_TITLE - 1, -1))
+    yield 0, [0] * len(titles)
 
 
 class TabLine(StripLine):
@@ -54,16 +64,14 @@ class TabLine(StripLine):
             self.show(self._build_lines)
 
     def _build_lines(self, width: int) -> list[Line]:
-        """If the titles do not fit, all except the open one are shortened."""
+        """If the titles do not fit, others than the open one are shortened."""
         active: int | None = self._active
         titles, first = self._titles, 1
         if self._namespaces is not None:
             titles, active, first = ("all", *self._namespaces[0]), self._namespaces[1], 0
-        longest = max(map(len, titles))
-        tries = [(2, longest), (1, longest), *((0, letters) for letters in range(longest, _MIN_TITLE - 1, -1)), (1, 0)]
-        for gap, letters in tries:
+        for gap, lengths in _shortenings(titles, evenly=self._namespaces is not None):
             self._shown = {
-                number: self._title(number + first, title, letters, gap, active=number == active)
+                number: self._title(number + first, title, lengths[number], gap, active=number == active)
                 for number, title in enumerate(titles)
             }
             if sum(map(width_of, self._shown.values())) <= width:
@@ -84,4 +92,4 @@ class TabLine(StripLine):
         if active:
             return (Coloured(f" {digit} {title} ", "title", Style(reverse=True)), Span(" " * (gap - 1)))
         title = truncate(title, min(len(title), letters), self.glyphs.ellipsis)
-        return (Span(f" {digit}"), Span((f" {title}" if title else "") + " " * gap, "dim"))
+        return (Span(f" {digit}"), Span(f" {title}{' ' * gap}" if title else " ", "dim"))
