@@ -182,7 +182,8 @@ def test_a_cordoned_machine_is_labelled_and_counted() -> None:
 
 def test_describe_subjects_lists_the_lines_for_an_action() -> None:
     assert describe_subjects([action for action in KEYED_ACTIONS if action.key == "+"]) == (
-        "select a cluster, its workers, one of its pools, its gateways, a declared workload or an object with replicas"
+        "select a cluster, its workers, one of its pools, its gateways, a declared workload, a Docker host, "
+        "an application on a Docker host or an object with replicas"
     )
 
 

@@ -138,8 +138,8 @@ async def drain(
 
 
 async def _require_cordoned(cluster: Cluster, node: str) -> None:
-    found = await cluster.fetch(paths.node(node))
-    if found is not None and not json.loads(found).get("spec", {}).get("unschedulable"):
+    manifest = await cluster.fetch(paths.node(node))
+    if manifest is not None and not json.loads(manifest).get("spec", {}).get("unschedulable"):
         raise Trouble(f"node {node} was uncordoned, so its drain has stopped", where=cluster.name)
 
 

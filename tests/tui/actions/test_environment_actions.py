@@ -147,7 +147,8 @@ async def test_a_key_of_another_line_reports_where_it_is_available(console: Open
         await driven.until(
             lambda: (
                 "select a cluster, its workers, one of its pools, its gateways, "
-                "a declared workload or an object with replicas" in driven.notice
+                "a declared workload, a Docker host, an application on a Docker host or an object with replicas"
+                in driven.notice
             )
         )
         await driven.press("l")

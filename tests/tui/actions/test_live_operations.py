@@ -112,7 +112,7 @@ async def test_deleting_several_objects_requires_their_number(console: Open, fak
         await driven.until(lambda: "type 2 to confirm" in text_of(driven.app.screen.query_one("#about", LineView)))
         await driven.press("backspace", "2", "enter")
         await driven.until(lambda: len(performed(fake)) == 1)
-        assert performed(fake)[0][1] == ["coredns-5d78c9869d-abcde", "queue-7d9c5b-m4rtl"]
+        assert performed(fake)[0][1] == ["queue-7d9c5b-m4rtl", "web-6c9f7d4b5-k8wzn"]
 
 
 async def test_cordon_asks_for_confirmation_and_refuses_cordoned_nodes(console: Open, fake: FakeBackend) -> None:

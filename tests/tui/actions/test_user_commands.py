@@ -52,7 +52,7 @@ async def test_a_key_runs_a_program_for_the_object(tmp_path: Path) -> None:
         app.main.environments.select(("lab", "alpha"))
         await pilot.press("3", "tab")
         await until(pilot, lambda: bool(app.main.chosen))
-        await pilot.press("f9")
+        await pilot.press("end", "f9")
         await until(pilot, lambda: "hello coredns-" in app.export_screenshot().replace("&#160;", " "))
 
 
@@ -100,7 +100,7 @@ async def test_a_dangerous_command_is_refused_when_read_only(fake: FakeBackend, 
 
 async def test_a_command_does_not_choose_among_marked_rows(fake: FakeBackend, tmp_path: Path) -> None:
     async with on_a_pod(fake, tmp_path) as driven:
-        await driven.press("space", "down", "space", "f9")
+        await driven.press("home", "space", "down", "space", "f9")
         await driven.until(lambda: "Wipe: one at a time, 2 are marked" in driven.notice)
         assert driven.app.screen is driven.main
         assert not fake.live.called("program")

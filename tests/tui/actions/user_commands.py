@@ -33,4 +33,5 @@ async def on_a_pod(fake: FakeBackend, directory: Path, settings: str = WIPE) -> 
         await driven.select("lab", "alpha")
         await driven.press("3", "tab")
         await driven.until(lambda: bool(app.main.chosen))
+        await driven.press("end")
         yield driven
