@@ -7,14 +7,12 @@ from __future__ import annotations
 
 import asyncio
 import os
-import re
 import sys
 import tempfile
-from collections.abc import Sequence
 from dataclasses import dataclass, field
-from itertools import accumulate
 from pathlib import Path
 
+from tests.manual.animation import Frame, animation
 from tests.manual.pictures import IMAGES, screenshot
 from tests.simulator.tour import Guide, gondolier
 from tests.tui.snapshots import screen_text
@@ -43,14 +41,6 @@ components:
 """
 
 _RUN_FRAMES, _RUN_SECONDS = 4, 0.9
-
-
-@dataclass(frozen=True, slots=True)
-class Frame:
-    """A screen as an SVG, and the seconds for which it stays."""
-
-    svg: str
-    seconds: float
 
 
 @dataclass(slots=True)
@@ -107,26 +97,6 @@ async def story(camera: Camera) -> None:
     await guide.press("y")
     await guide.see("the roll-back", "Deployment 4 ", "● succeeded")
     await camera.page("All is well again", "web: ready", "version 2", "Go back")
-
-
-def animation(frames: Sequence[Frame]) -> str:
-    """One SVG that plays the frames in a loop; a viewer that plays nothing shows the first."""
-    starts = [0.0, *accumulate(frame.seconds for frame in frames)]
-    times = ";".join(f"{start / starts[-1]:.4f}" for start in starts[:-1])
-    box = re.findall(r'viewBox="[^"]+"', frames[0].svg)[0]
-    parts = [f'<svg xmlns="http://www.w3.org/2000/svg" {box}>']
-    for number, frame in enumerate(frames):
-        values = ";".join("inline" if other == number else "none" for other in range(len(frames)))
-        switch = f'values="{values}" keyTimes="{times}" dur="{starts[-1]:.1f}s" repeatCount="indefinite"'
-        parts.append(f'<g display="{"none" if number else "inline"}">')
-        parts.append(f'<animate attributeName="display" calcMode="discrete" {switch}/>{_nested(frame, number)}</g>')
-    return "\n".join([*parts, "</svg>\n"])
-
-
-def _nested(frame: Frame, number: int) -> str:
-    """Styles and ids are global in an SVG, so each frame gets its own."""
-    svg = re.sub(r'(?<=["#.])t-(?=r\d|matrix|title|clip)', f"f{number}-", frame.svg)
-    return re.sub(r"<!--.*?-->|\n\s*", "", svg)
 
 
 async def record() -> list[Frame]:

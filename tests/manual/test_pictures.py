@@ -9,6 +9,7 @@ from xml.etree import ElementTree
 
 import pytest
 
+from tests.manual.animation import Frame, animation
 from tests.manual.pages import PAGES, links
 from tests.manual.pictures import IMAGES, SIZES, draw
 from tests.tui.driving import drained
@@ -46,6 +47,17 @@ def test_a_picture_downloads_nothing(picture: Path) -> None:
     svg = picture.read_text(encoding="utf-8")
     assert _texts(svg)
     assert [reference for reference in ("@import", "@font-face", "url(http", "href=") if reference in svg] == []
+
+
+@pytest.mark.usefixtures("surroundings")
+async def test_an_animation_shows_each_frame_in_its_turn() -> None:
+    shots = [await draw("objects"), await draw("logs")]
+    groups = ElementTree.fromstring(animation([Frame(shot, 1) for shot in shots])).findall(".//{*}g[@display]")
+    for turn, shot in zip((0, -1), shots, strict=True):
+        shown = (group for group in groups if group[0].attrib["values"].split(";")[turn] == "inline")
+        drawn = sorted(text.text or "" for group in shown for text in group.findall("{*}text"))
+        texts = ElementTree.fromstring(shot).findall(".//{*}text")
+        assert drawn == sorted(text.text or "" for text in texts if (text.text or "").strip("\n"))
 
 
 @pytest.mark.usefixtures("surroundings")

@@ -55,7 +55,7 @@ async def _describe_way_back(backend: ConsoleApi, offer: Offer) -> Sentences:
     for way in (way for way in profile.ways_back if (way.application, way.number) in versions):
         version = versions[way.application, way.number]
         images = ", ".join(map(short_image, version.images.values()))
-        data = ", with the data that it had" * way.takes_data
+        data = ", with the data that it had" if way.takes_data else "; only the document changes" * version.is_current
         sentences.append(
             (f"{'Stays at' if version.is_current else 'Back to'} version {way.number}: {images}{data}.", "text")
         )

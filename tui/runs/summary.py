@@ -20,7 +20,8 @@ _MOST_STEPS = 8
 """How many running or failed steps are listed; their stages have the others."""
 
 _MANY_STAGES = 5
-_STRIP_WIDTH = 100
+_STRIP_WIDTH, _STRIP_MARGIN = 100, 6
+"""The margin leaves room for a scroll bar, which would cut off the newest requests."""
 
 _DEPLOYING = ("deploy", "scale-", "remove-node", "replace-node")
 """How the actions begin that a deployment continues."""
@@ -88,7 +89,7 @@ def _costs(run: RunView, width: int, glyphs: Glyphs) -> Iterator[Row]:
     costs = summarized(run.costs, 1) if run.running and len(run.stages) > _MANY_STAGES else run.costs
     for cost in costs[:_MOST_STEPS]:
         yield from map(Row, wrap_text((glyphs.mark(cost_state(cost)), Span(" ")), glyphs.fold(cost.text), width))
-        if strip := run.strips.strip(cost, min(width - 2, _STRIP_WIDTH)):
+        if strip := run.strips.strip(cost, min(width - _STRIP_MARGIN, _STRIP_WIDTH)):
             yield Row((Span("  "), *_strip_spans(strip, glyphs)))
     if len(costs) > _MOST_STEPS:
         yield Row((Span(f"  and {len(costs) - _MOST_STEPS} more in the report", "dim"),))
