@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from core.api.status import DataStatus
 from core.support.periods import age_text
 
@@ -11,11 +13,11 @@ def data_title(data: DataStatus) -> str:
     return f"{data.kind.replace('-', ' ')} {data.name}"
 
 
-def age_of_copy(data: DataStatus, now: float) -> str:
+def age_of_copy(data: DataStatus, now: float, age: Callable[[int], str] = age_text) -> str:
     """The age of the data's newest backup, or that there is none; then why backups leave it out, if they do."""
     if data.may_be_newer:
         return "its machine does not answer; `gondolier backups` lists what it has saved"
     if data.saved is None:
         return f"in no backup: {data.reason}" if data.reason else "in no backup"
-    age = f"backed up {age_text(max(0, int(now - data.saved)))} ago"
-    return f"{age}, and left out since: {data.reason}" if data.reason else age
+    text = f"backed up {age(max(0, int(now - data.saved)))} ago"
+    return f"{text}, and left out since: {data.reason}" if data.reason else text

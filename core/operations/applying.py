@@ -31,7 +31,7 @@ from core.support.errors import NotFound, Refusal, Trouble
 _NAMED = 6
 """The number of objects that the journal names."""
 
-_UNTRIED = "the server can check it only after {} has been created"
+_UNTRIED = "not checked by the server, because {} does not exist yet"
 
 
 @dataclass(frozen=True, slots=True)
@@ -107,7 +107,7 @@ async def _located(cluster: Cluster, manifests: Manifests, written: Mapping[str,
     if current is not None and "deletionTimestamp" in current["metadata"]:
         raise Refusal(f"{target} is being deleted", where=cluster.name, fix="apply it when it is gone")
     change = Change("apply" if current else "create", target, current, manifest)
-    return _Planned(manifest, change, "" if served else "its definition")
+    return _Planned(manifest, change, "" if served else "the definition")
 
 
 def _placed(written: Mapping[str, Any], kind: Kind, namespace: str) -> Object:
@@ -135,7 +135,7 @@ async def _with_namespaces(cluster: Cluster, manifests: Manifests, plan: Sequenc
             await require_namespace(cluster, manifests.cluster, namespace)
         except NotFound as absent:
             raise Refusal(absent.what, where=absent.where, fix="add it to the manifests") from None
-    return [replace(each, needs="its namespace") if each.change.target.namespace in coming else each for each in plan]
+    return [replace(each, needs="the namespace") if each.change.target.namespace in coming else each for each in plan]
 
 
 async def _tried(cluster: Cluster, planned: _Planned) -> _Planned:

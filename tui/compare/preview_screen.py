@@ -11,6 +11,7 @@ from textual.binding import Binding, BindingType
 from textual.widget import Widget
 
 from core.api.live.writing import ObjectChange, Preview
+from core.progress.plan_summary import listed
 from tui.compare.aligned import DiffRow, align, unified, with_parents
 from tui.compare.lines import difference_lines
 from tui.dialogs.page import Page
@@ -93,11 +94,18 @@ class PreviewScreen(Page[bool], inherit_bindings=False):
     def _cautions(self, width: int) -> list[Line]:
         glyphs, refusal = self.shared.glyphs, self._preview.refusal
         lines = wrap_text((glyphs.mark("failed"), Span(" ")), glyphs.fold(refusal), width, "bad") if refusal else []
-        for change in self._preview.changes:
-            for warning in change.warnings:
-                text = glyphs.fold(f"{change.target}: {warning}")
-                lines += wrap_text((glyphs.mark("degraded"), Span(" ")), text, width, "warn")
+        for warning in _warnings(self._preview.changes):
+            lines += wrap_text((glyphs.mark("degraded"), Span(" ")), glyphs.fold(warning), width, "warn")
         return lines
+
+
+def _warnings(changes: Sequence[ObjectChange]) -> list[str]:
+    """Each warning once, after the objects that it is about."""
+    about: dict[str, list[str]] = {}
+    for change in changes:
+        for warning in change.warnings:
+            about.setdefault(warning, []).append(str(change.target))
+    return [f"{listed(names)}: {warning}" for warning, names in about.items()]
 
 
 def _rows(change: ObjectChange) -> list[DiffRow]:

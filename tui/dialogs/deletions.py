@@ -16,7 +16,7 @@ _LOST = {
 
 
 def describe_undo(targets: Sequence[Target]) -> str:
-    """What an undo would not bring back; "" if it brings back all, or controllers replace the objects anyway."""
+    """Whether an undo is possible, and what it would not bring back; "" if controllers replace the objects anyway."""
     if lost := next((_LOST[target.kind.built_in] for target in targets if target.kind.built_in in _LOST), ""):
         return lost
     owners = (owner for target in targets for owner in row_field(target, "metadata.owner_references") or ())

@@ -62,6 +62,9 @@ _RANK = {key: rank for rank, key in enumerate(_OFTEN)}
 _MAIN = frozenset({"release", "rollback-release", "reconcile", "sync"})
 """Actions that matter most on their objects, though their keys are less important elsewhere."""
 
+_ON_THE_PAGE = frozenset({"rollback", "jobs", "run-job", "restore-data"})
+"""Actions that need an earlier version, a job or data. Only an application's page knows that, and names their keys."""
+
 _URGENT = "K"
 """The key that cancels comes first."""
 
@@ -77,7 +80,7 @@ def key_hints(
 
     `keys` are the user's, by the id of their binding.
     """
-    available = (offer for offer in offered if offer.refusal is None)
+    available = (offer for offer in offered if offer.refusal is None and offer.action.id not in _ON_THE_PAGE)
     keyed = [(offer.action.key, offer) for offer in available if offer.action.key and key_text(offer.action, keys)]
     keyed.sort(key=lambda pair: -1 if pair[1].action.id in _MAIN else _RANK.get(pair[0], len(_RANK)))
     hints = [_hint(key, offer, keys) for key, offer in keyed]

@@ -54,7 +54,7 @@ def draw_keys(random: Random, offered: Sequence[Action]) -> list[str]:
         (12, [action.key or "plus", *answer] * random.randint(1, 2)),
         (6, answer),
         (5, [*opening, READ, *answer, READ, random.choice(["escape", "D"])]),
-        (2, [*to_a_line, *random.choice(_PLANNING), READ, random.choice(["escape", "D", "y"])]),
+        (8, [*to_a_line, *random.choice(_PLANNING), READ, random.choice(["escape", "D", "y"])]),
         (3, first),
         (2, [*first, random.choice(_OFTEN), *second]),
         (3, ["colon", *random.choice(list(COMMANDS)), "enter"]),

@@ -140,3 +140,12 @@ async def test_nothing_typed_for_a_new_object_is_lost(
         assert "kind: Deployment" in opened[0]
         assert "apiVersion: found nothing" in opened[1]
         assert opened[2].endswith(SETTINGS)
+
+
+async def test_a_warning_about_many_objects_stands_once(console: Open, fake: FakeBackend) -> None:
+    changes = tuple(replace(BACK.changes[0], target=replace(WEB, name=name)) for name in ("web", "shop"))
+    fake.undo.kept, fake.undo.shown = [SCALED], Preview(changes)
+    async with console() as driven:
+        await driven.press("ctrl+u")
+        shown = await page(driven, text="Deployment default/web, Deployment default/shop: a loss")
+        assert shown.count("a loss") == 1

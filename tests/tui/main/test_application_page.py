@@ -88,7 +88,7 @@ def test_only_its_own_data_is_listed_with_backup_and_rehearsal() -> None:
     ]
     rows = page(Profile((replace(SITE, claims=("ledger",), host_paths=("/srv/files",)),)), None, *data)
     assert [row for row in rows if " claim " in row or " host path " in row] == [
-        "▲ claim ledger backed up 2m ago; its rehearsal 1 min ago failed: it has ended",
+        "▲ claim ledger backed up 2 min ago; its rehearsal 1 min ago failed: it has ended",
         "▲ host path kube-2:/srv in no backup",
     ]
 

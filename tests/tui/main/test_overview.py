@@ -203,7 +203,7 @@ def test_upkeep_names_the_data_that_no_backup_has_first() -> None:
     assert upkeep(ledger)[0].startswith("last backup 1 min ago, without volumes")
     assert upkeep(saved, ledger)[1:3] == [
         "▲ data claim default/ledger: in no backup",
-        "● data host path kube-2:/srv: backed up 121m ago",
+        "● data host path kube-2:/srv: backed up 2 h ago",
     ]
     assert upkeep(saved, *[ledger] * 9)[9].startswith("data 2 more, 1 of them in no backup")
 

@@ -16,6 +16,7 @@ from tui.lifecycle.list_page import moment_text
 from tui.state.application_facts import data_of, name_in_backups
 from tui.state.console_actions import Offer
 from tui.widgets.background_work import show_wait
+from tui.widgets.health import age
 from tui.widgets.messages import Notice
 
 
@@ -45,7 +46,7 @@ async def _choose_data(screen: MainView, offer: Offer) -> DataStatus | None:
     volumes = data_of(status, component, profile.applications) if component else []
     if not volumes:
         screen.show_notice(Notice(f"no claim, volume or host path of {offer.target} is known", "unknown"))
-    choices = [(Choice(data.name, data_title(data), age_of_copy(data, now)), data) for data in volumes]
+    choices = [(Choice(data.name, data_title(data), age_of_copy(data, now, age)), data) for data in volumes]
     return await choose_one(screen.app, screen.shared, f"Restore which data of {offer.target}?", choices)
 
 

@@ -91,7 +91,8 @@ class ApplicationPage:
             return
         text = f"{_images(current)}, for {age(self.now - current.since)}, by {current.by}"
         is_serving = any(each.reachable for each in self.component.applications if each.name in current.images)
-        yield Row(f"version {current.number}", text, self._state("ready" if is_serving else self.line.state))
+        state = self._state("ready" if is_serving else self.line.state)
+        yield Row(f"version {current.number}", text, state, tone="text")
         yield from self._changed_by_hand(current)
         if back is not None and back.number == current.number:
             yield self._unfinished(current, back, declared)
@@ -119,11 +120,11 @@ class ApplicationPage:
         shown = [version for number, version in enumerate(versions) if number < _MOST_EARLIER or version is target]
         for version in shown:
             text = f"{_images(version)}, {age(self.now - version.since)} ago, by {version.by}"
+            row = Row(f"version {version.number}", text, tone="dim")
             if back and version is target:
                 data = f", with its data{self._copy(version)}" * back.takes_data
-                yield Row(f"version {version.number}", text, hint=self.hints.action("rollback", f"Go back{data}"))
-            else:
-                yield Row(f"version {version.number}", text)
+                row = row._replace(hint=self.hints.action("rollback", f"Go back{data}"))
+            yield row
         if rest := len(versions) - len(shown):
             yield Row("", (Span(f"and {format_count(rest, 'earlier version')}", "dim"),))
 
@@ -155,7 +156,7 @@ class ApplicationPage:
     def _data(self, profile: Profile) -> Iterator[Row]:
         for data in data_of(self.line.environment, self.component, profile.applications):
             is_sound = bool(data.saved) and not data.rehearsal_problem
-            text = age_of_copy(data, self.now) + (f"; {self._rehearsal(data)}" if data.saved else "")
+            text = age_of_copy(data, self.now, age) + (f"; {self._rehearsal(data)}" if data.saved else "")
             label = data_title(data).replace(f" {self.component.namespace}/", " ")
             yield Row(label, text, self._state("ready" if is_sound else "degraded"))
 

@@ -128,7 +128,7 @@ def _data_rows(line: TreeLine, now: float) -> Iterator[Row]:
     rows = sorted(((each, part.name) for part in owners for each in part.data), key=lambda row: row[0].saved or 0)
     for data, owner in rows[:_MOST_DATA]:
         title = data_title(data) + (f" of {owner}" if len(owners) > 1 else "")
-        yield Row("data", f"{title}: {age_of_copy(data, now)}", "ready" if data.saved else "degraded")
+        yield Row("data", f"{title}: {age_of_copy(data, now, age)}", "ready" if data.saved else "degraded")
     if rest := [data for data, _ in rows[_MOST_DATA:]]:
         unsaved = sum(data.saved is None for data in rest)
         yield Row("data", f"{len(rest)} more, {unsaved or 'none'} of them in no backup; `gondolier status` lists all")

@@ -19,12 +19,16 @@ _MIN_LABEL = 17
 
 
 class Row(NamedTuple):
-    """A label with a text, which wraps, or with spans; `hint` follows them, on the next line if need be."""
+    """A label with a text, which wraps, or with spans; `hint` follows them, on the next line if need be.
+
+    Without a `tone`, the text of what is ready is dim.
+    """
 
     label: str
     value: str | Line
     state: State | None = None
     hint: Line = EMPTY
+    tone: Tone | None = None
 
 
 class Sheet(NamedTuple):
@@ -85,7 +89,8 @@ def _row_lines(row: Row, label_width: int, width: int, glyphs: Glyphs) -> list[L
     label = Span(f" {cell(glyphs.fold(row.label), label_width, glyphs.ellipsis)}  ", tone)
     prefix: Line = (glyphs.mark(row.state) if row.state else Span(" "), label)
     if isinstance(row.value, str):
-        lines = wrap_text(prefix, glyphs.fold(row.value), width, "dim" if row.state == "ready" else "text")
+        usual: Tone = "dim" if row.state == "ready" else "text"
+        lines = wrap_text(prefix, glyphs.fold(row.value), width, row.tone or usual)
     else:
         lines = [(*prefix, *row.value)]
     return _flow(lines, [row.hint], Span(" " * width_of(prefix)), width)

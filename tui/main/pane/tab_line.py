@@ -22,7 +22,8 @@ def _shortenings(titles: Sequence[str], *, evenly: bool) -> Iterator[tuple[int, 
     lengths = list(map(len, titles))
     yield from ((gap, lengths) for gap in (2, 1, 0))
     for number in reversed(range(0 if evenly else len(titles))):
-        yield 0, (lengths := [*lengths[:number], 0, *lengths[number + 1 :]])
+        for letters in (*range(lengths[number] - 1, _MIN_TITLE, -1), 0):
+            yield 0, (lengths := [*lengths[:number], letters, *lengths[number + 1 :]])
     yield from ((0, [letters] * len(titles)) for letters in range(max(lengths), _MIN_TITLE - 1, -1))
     yield 0, [0] * len(titles)
 
