@@ -124,6 +124,20 @@ async def test_a_shell_in_a_container_has_its_size_and_its_password(
     assert passwords["other/KEY"] in output
 
 
+async def test_a_container_is_stopped_described_and_started(lab: DockerLab, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("GONDOLIER_HOME", str(lab.home))
+    before, secret = identity(lab, "other"), lab.on_machine("docker exec other sh -c 'echo $KEY'").strip()
+    lab.run("action", f"{ENVIRONMENT}/box/other", "stop-containers")
+    assert set(lab.on_machine("docker ps --format '{{.Names}}'").split()) == {"site", "echo"}
+    async with open_for_command(None) as backend:
+        description = await backend.applications.describe(ENVIRONMENT, "box/other")
+    assert "exited; ended with" in description and "nginx:1.29" in description
+    assert "KEY" in description and secret not in description
+    lab.run("action", f"{ENVIRONMENT}/box/other", "start-containers")
+    assert "nginx" in page(1025)
+    assert (identity(lab, "other"), lab.plan(ENVIRONMENT)) == (before, [])
+
+
 def test_a_changed_variable_recreates_only_its_container_and_keeps_the_port(lab: DockerLab) -> None:
     before = identity(lab, "site"), identity(lab, "other")
     env = other()["env"] | {"COLOUR": "blue"}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from typing import Any
 
 from core.api.live.writing import ObjectChange, Verb
 from core.api.objects import Target
@@ -47,5 +48,15 @@ class Change:
     def shown(self) -> ObjectChange:
         """The change for a front end: secrets are hidden, and marked where they differ."""
         before, after = (stored_form(tidy(content(side))) if side else {} for side in (self.before, self.after))
-        texts = (to_yaml(side) if side else "" for side in (hide_secrets(before), hide_secrets(after, before)))
+        old, new = hide_secrets(before), hide_secrets(after, before)
+        texts = (to_yaml(side) if side else "" for side in (old, _in_order_of(old, new)))
         return ObjectChange(self.target, self.verb, next(texts), next(texts), self.warnings)
+
+
+def _in_order_of(model: Any, value: Any) -> Any:
+    """The value with its keys in the model's order, so that their order is no difference."""
+    if isinstance(model, dict) and isinstance(value, dict):
+        return {key: _in_order_of(model.get(key), value[key]) for key in model | value if key in value}
+    if isinstance(model, list) and isinstance(value, list):
+        return [*map(_in_order_of, model, value), *value[len(model) :]]
+    return value
