@@ -6,6 +6,7 @@ import asyncio
 import re
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from typing import Any
 
 import pytest
 
@@ -135,6 +136,26 @@ async def test_one_key_goes_back(lab: Applications, component: str) -> None:
         await guide.until(lambda: "version 3 example.org/shop:1, for" in page(guide), "the first image")
         assert "Go back" not in page(guide)
     assert await served_tag(lab, component) == "1"
+
+
+async def test_a_slow_upload_of_an_image_is_cancelled_and_leaves_no_draft(
+    lab: Applications, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    archive = write_version(lab.home.parent / "slow.tar", "4")
+    async with page_of(lab, "web") as guide:
+        documents = guide.app.main.shared.backend().documents
+        save = documents.save
+
+        async def as_to_a_distant_server(text: str, **options: Any) -> None:
+            await save(text, **options)
+            await asyncio.Event().wait()
+
+        monkeypatch.setattr(documents, "save", as_to_a_distant_server)
+        await guide.act("ship", "i")
+        await after(guide, "Ship a version of", "end", "ctrl+u", *str(archive), "down", "space", "enter")
+        await guide.until(lambda: bool(lab.backend.store.drafts.list("lab")), "the draft")
+        await after(guide, "storing the image", "escape")
+        await guide.until(lambda: not lab.backend.store.drafts.list("lab"), "no draft")
 
 
 async def test_an_archive_of_this_computer_is_shipped_and_its_plan_leaves_no_draft(lab: Applications) -> None:

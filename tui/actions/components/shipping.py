@@ -82,10 +82,10 @@ async def _deploy_loaded(screen: MainView, environment: str, change: Callable[[s
     before = await documents.state(environment)
     text = change(current_text(before) or before.text)
     attachments = await read_attachments(text, None)
-    show_wait("storing the image", can_cancel=False)
-    await documents.save(text, base=before.version, attachments=attachments)
+    show_wait("storing the image")
     is_deployed = False
     try:
+        await documents.save(text, base=before.version, attachments=attachments)
         is_deployed = await deploy_from_plan(screen, environment)
     finally:
         if not is_deployed:
