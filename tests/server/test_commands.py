@@ -162,8 +162,8 @@ async def test_a_viewers_console_shows_what_a_colleague_does_and_offers_no_chang
     monkeypatch.setenv("KUBECONFIG", "/dev/null")
     app = GondolierApp(open_for_console, environ={})
     async with app.run_test(size=(160, 45)) as pilot:
-        await until(pilot, lambda: "1/1" in text_of(app.main.environments))
-        assert "server" in text_of(app.main.environments)
+        # The tree widens for its tags after it has got its lines.
+        await until(pilot, lambda: all(word in text_of(app.main.environments) for word in ("1/1", "server")))
         task = await asyncio.to_thread(admin, "PUT", f"{LAB}/components/web/counts/replicas", {"count": 3})
         await until(pilot, lambda: "3/3" in text_of(app.main.environments))
         await asyncio.to_thread(admin.ended, task)

@@ -80,19 +80,17 @@ class Terminated(rows.Terminated, frozen=True):
     finished_at: datetime | None = None
 
 
-class State(Part, frozen=True):
-    """The state of a container; at most one of the three fields is set."""
+class State(rows.ContainerState, frozen=True):
+    """The state of a container, with the time of its end."""
 
-    waiting: rows.Waiting | None = None
-    running: rows.Running | None = None
     terminated: Terminated | None = None
 
 
 class ContainerStatus(rows.ContainerStatus, frozen=True):
     """The status of a container with the time of its last end."""
 
-    state: State = State()  # type: ignore[assignment]
-    last_state: State = State()  # type: ignore[assignment]
+    state: State = State()
+    last_state: State = State()
 
     @property
     def ended(self) -> Terminated | None:
@@ -113,10 +111,9 @@ class ConfigMapSource(Part, frozen=True):
     items: tuple[KeyReference, ...] = ()
 
 
-class Volume(Part, frozen=True):
+class Volume(rows.Volume, frozen=True):
     """A volume with its claim or its ConfigMap."""
 
-    name: str
     persistent_volume_claim: ClaimSource | None = None
     ephemeral: dict[str, object] | None = None
     config_map: ConfigMapSource | None = None
@@ -127,7 +124,7 @@ class PodSpec(rows.PodSpec, frozen=True):
 
     containers: tuple[Container, ...] = ()
     init_containers: tuple[Container, ...] = ()
-    volumes: tuple[Volume, ...] = ()  # type: ignore[assignment]
+    volumes: tuple[Volume, ...] = ()
     restart_policy: str = "Always"
     scheduler_name: str = ""
     termination_grace_period_seconds: int | None = None
@@ -215,8 +212,8 @@ class Claim(Part, frozen=True):
     status: rows.ClaimStatus = rows.ClaimStatus()
 
 
-class ClassAnnotations(Part, frozen=True):
-    """The annotation that marks the default class."""
+class ClassAnnotations(rows.Annotations, frozen=True):
+    """Annotations with the mark of the default class."""
 
     default: str = msgspec.field(default="", name="storageclass.kubernetes.io/is-default-class")
 
@@ -224,7 +221,7 @@ class ClassAnnotations(Part, frozen=True):
 class ClassMetadata(rows.Metadata, frozen=True):
     """The metadata of a class."""
 
-    annotations: ClassAnnotations = ClassAnnotations()  # type: ignore[assignment]
+    annotations: ClassAnnotations = ClassAnnotations()
 
 
 class StorageClass(Part, frozen=True):
@@ -240,8 +237,8 @@ class WorkloadStatus(rows.WorkloadStatus, frozen=True):
     conditions: tuple[Condition, ...] = ()
 
 
-class Revision(Part, frozen=True):
-    """The annotation with the number of a Deployment's revision."""
+class Revision(rows.Annotations, frozen=True):
+    """Annotations with the number of a Deployment's revision."""
 
     number: str = msgspec.field(default="", name="deployment.kubernetes.io/revision")
 
@@ -249,7 +246,7 @@ class Revision(Part, frozen=True):
 class WorkloadMetadata(Metadata, frozen=True):
     """The metadata of a workload."""
 
-    annotations: Revision = Revision()  # type: ignore[assignment]
+    annotations: Revision = Revision()
 
 
 class Workload(rows.WorkloadRow, frozen=True):

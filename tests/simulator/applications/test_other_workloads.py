@@ -104,6 +104,13 @@ async def test_sound_workloads_are_only_counted(lab: Applications) -> None:
     )
 
 
+async def test_a_workload_that_is_scaled_to_zero_is_no_fault(lab: Applications) -> None:
+    idle = deployment("idle")
+    await apply(lab, idle | {"spec": idle["spec"] | {"replicas": 0}})
+    cluster = await lab.until(lambda cluster: cluster.others is not None and cluster.others.workloads == 3)
+    assert not faults(cluster)
+
+
 async def test_the_status_names_each_fault_and_its_health_stays(lab: Applications) -> None:
     await apply(lab, *BROKEN)
     cluster = await lab.until(lambda cluster: len(faults(cluster)) == len(BROKEN))
