@@ -188,7 +188,7 @@ DECLARED: tuple[Action, ...] = (
     Action("recreate-containers", "Recreate containers", _HOST, "destroys", _require_containers),
     Action("stop-containers", "Stop containers", _HOST, "changes", _require_running, "-"),
     Action("start-containers", "Start containers", _HOST, "changes", _require_stopped, "+"),
-    Action(ROLLBACK, "Roll back, with the data", _POD | _HOST, "destroys", _require_deployed, "U"),
+    Action(ROLLBACK, "Roll back", _POD | _HOST, "destroys", _require_deployed, "U"),
     Action(KEEPING_DATA, "Roll back, keeping the data", _POD | _HOST, "changes", _require_deployed),
 )
 """The actions that the command line and a server start by their name alone."""

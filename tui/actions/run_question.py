@@ -74,7 +74,7 @@ def with_plan(question: Question, steps: Sequence[PlanStep], warnings: Sequence[
     """Add the summary and the warnings, without their sources; Enter alone then removes and loses nothing."""
     texts = [_SOURCE.sub("", text) for text in (_warnings(steps) if warnings is None else warnings)]
     if not steps:
-        nothing: tuple[str, Tone] = ("Nothing to do: everything matches the document.", "text")
+        nothing: tuple[str, Tone] = ("Nothing to do on the machines.", "text")
         return replace(question, sentences=[nothing, *question.sentences], warnings=texts)
     is_risky = question.defaults_to_no or any(step.trouble for step in steps) or _does(steps, "Removes", "Loses")
     return replace(question, summary=plan_summary(steps), warnings=texts, defaults_to_no=is_risky)

@@ -75,7 +75,7 @@ _CONSEQUENCES = {
     "remove-node": "{} will be drained and removed.",
     "recreate-pod": "All replicas of {} are replaced. What they wrote outside persistent volumes is lost.",
     "recreate-containers": "The containers of {} are replaced. What they wrote outside volumes is lost.",
-    "rollback": "{} goes back in the deployed document, too.",
+    "rollback": "The deployed document of {} changes to match.",
     "rollback-keeping-data": "{} gets its previous version, on the present data. The document changes.",
     "restart-containers": "The containers of {} stop and start again.",
     "stop-containers": "{} stays down until you start it or deploy, also after a reboot. Alerts report that.",

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -15,7 +16,7 @@ from tests.simulator.live.targeting import guarding
 from tests.simulator.live.undoing import encoded
 from tests.simulator.live.world import World
 
-CONTAINER = {
+CONTAINER: dict[str, Any] = {
     "name": "main",
     "image": "nginx:1.29",
     "resources": {"requests": {"cpu": "300m"}, "limits": {"memory": "65Mi"}},
