@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from functools import lru_cache
+
 _KINDS = {
     "": "ConfigMap,cm Endpoints,ep Event,ev LimitRange,limits Namespace,ns Node,no PersistentVolume,pv "
     "PersistentVolumeClaim,pvc Pod,po PodTemplate ReplicationController,rc ResourceQuota,quota Secret Service,svc "
@@ -35,6 +37,7 @@ RESERVED = frozenset(name.lower() for _, names in _ENTRIES for name in (*names, 
 """The names that mean a built-in kind unless a group follows them."""
 
 
+@lru_cache(maxsize=1024)
 def built_in(version: str, kind: str) -> str:
     """The name of a kind if it is Kubernetes' own, otherwise ""; without an API version, the name alone decides."""
     group = _GROUPS.get(kind)

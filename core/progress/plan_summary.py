@@ -16,7 +16,7 @@ from core.model.phases import Phase, Stage
 from core.progress.opened_ports import by_audience
 from core.progress.stages import phase_of
 from core.support.errors import NOT_KNOWN_YET
-from core.support.spelling import counted
+from core.support.spelling import counted, listed
 
 Verb = Literal["Creates", "Removes", "Changes", "Restarts", "Opens", "Loses"]
 
@@ -26,7 +26,7 @@ _NOTHING_KNOWN = f"{NOTHING}, as far as could be checked"
 _ALWAYS: tuple[Verb, ...] = ("Creates", "Restarts", "Opens", "Loses")
 _VERBS: dict[str, Verb] = {"create": "Creates", "restart": "Restarts", "delete": "Removes"}
 _MACHINE = "machine"
-_MOST_NAMES, _MOST_MACHINES = 6, 30
+_MOST_MACHINES = 30
 _INCIDENTAL = ("record of ", "inventory of ", "endpoints of ", "mark of ", "warning about ", "image ")
 _RESTARTING_PHASES = (Phase.RECREATE_POD, Phase.RESTART_CONTAINERS, Phase.RECREATE_CONTAINERS)
 _MAIN_PHASES = (Phase.PREPARE_UPGRADE, Phase.WORKLOAD, Phase.CONTAINER, Phase.RELEASE)
@@ -170,12 +170,6 @@ def _phrase(effects: Sequence[_Effect]) -> str:
     parts = [f"{listed(subjects)} on {place}" if place else listed(subjects) for place, subjects in subjects_on.items()]
     named = f"{counted(len(whole), _MACHINE)} ({listed(whole, _MOST_MACHINES)})"
     return "; ".join([named, *parts] if whole else parts)
-
-
-def listed(names: Sequence[str], most: int = _MOST_NAMES) -> str:
-    """The first names, and the number of the others."""
-    rest = len(names) - most
-    return f"{', '.join(names[:most])} and {rest} more" if rest > 1 else ", ".join(names)
 
 
 def for_reading(step: PlanStep) -> PlanStep:

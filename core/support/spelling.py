@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 DOCUMENT_SUFFIXES = (".yaml", ".yml", ".json")
 """A word that ends like this is a file, where a name was expected."""
@@ -27,3 +27,9 @@ def name_advice(word: str, names: Iterable[str], heading: str) -> str:
 def counted(number: int, noun: str) -> str:
     """A number with a noun whose plural adds an s: "1 pod", "3 pods"."""
     return f"{number} {noun}" + ("" if number == 1 else "s")
+
+
+def listed(names: Sequence[str], most: int = 6) -> str:
+    """The first names, and the number of the others."""
+    rest = len(names) - most
+    return f"{', '.join(names[:most])} and {rest} more" if rest > 1 else ", ".join(names)

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from core.api.objects import Target
+from core.api.objects import ClusterRef, Target
 from core.backend import Backend
 from core.backend.worker import Worker
 from core.kube.tables.kinds import POD
@@ -17,12 +17,12 @@ from core.store.store import Store
 from tests.kubernetes.lab import Lab, public_url
 from tests.kubernetes.steady_requests import Requests
 from tests.outliving import raw
-from tests.simulator.applications.test_other_workloads import ALPHA, BROKEN, SOUND, Object, bare, key
-from tests.simulator.applications.test_page import page
+from tests.simulator.applications.undeclared import BROKEN, SOUND, Object, bare, key
 from tests.simulator.console import after, console_of
 from tests.simulator.home import Home
-from tests.simulator.live.test_variables import CONTAINER
+from tests.simulator.live.sample_objects import WITH_VARIABLES
 from tests.simulator.tour import Guide
+from tests.tui.snapshots import screen_text
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(900)]
 
@@ -55,8 +55,8 @@ def running_image(lab: Lab, kubeconfig: Path) -> str:
 
 
 async def test_variables_are_what_the_kubelet_gives(deployed: Lab, kubeconfig: Path, tmp_path: Path) -> None:
-    starting = CONTAINER | {"env": [each for each in CONTAINER["env"] if each["name"] not in ("LOST", "CORES")]}
-    pod = raw("Pod", "web", spec={"containers": [starting]})
+    known = [each for each in WITH_VARIABLES["env"] if each["name"] not in ("LOST", "CORES")]
+    pod = raw("Pod", "web", spec={"containers": [WITH_VARIABLES | {"env": known}]})
     pod["metadata"]["labels"] = {"a.example/tier": "web"}
     settings = raw("ConfigMap", "settings", data={"HOST": "db", "MODE": "shared"})
     file = manifests(tmp_path, "own", settings, raw("Secret", "keys", stringData={"PW": "sesame"}), pod)
@@ -66,7 +66,7 @@ async def test_variables_are_what_the_kubelet_gives(deployed: Lab, kubeconfig: P
     deployed.kubectl(kubeconfig, "-n", "own", "wait", "--for=condition=Ready", "pod/web", "--timeout=150s")
     with Store(deployed.home) as store:
         backend = Backend(store, worker=Worker())
-        text = await backend.live.variables(Target(ALPHA, POD, "web", "own"), reveal=True)
+        text = await backend.live.variables(Target(ClusterRef("lab", "alpha"), POD, "web", "own"), reveal=True)
         await backend.close()
     shown = set(re.findall(r"^ *(\w+=\S+)", text, re.MULTILINE))
     assert len(shown) == 8, text
@@ -83,8 +83,8 @@ async def test_applied_faults_are_red_until_they_are_undone(
     await guide.select("lab", "alpha", "other workloads")
     await guide.see("the faults", f"{len(broken)} faults", "no node fits huge", "leads to port 8080", "ABSENT")
     await guide.press("ctrl+u")
-    await after(guide, "Deletes Namespace team", "y")
-    await guide.until(lambda: "faults" not in page(guide), "a sound cluster")
+    await after(guide, "Deletes Deployment team/cart", "y")
+    await guide.until(lambda: "faults" not in screen_text(guide.app), "a sound cluster")
     assert deployed.kubectl(kubeconfig, "-n", "team", "get", "services,ingresses", "-o", "name") == ""
 
 

@@ -4,18 +4,21 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from core.actions.declared import ROLLBACK
-from core.api.backend import ConsoleApi
-from core.api.home.runs import PlanStep
 from core.api.live.selectors import OPERATORS, Requirement, selects
 from core.api.objects import ClusterRef
 from core.api.tables import LiveRow, TableQuery
-from core.progress.plan_summary import listed, removed_machines
 from core.support.errors import Trouble
+from core.support.spelling import listed
 from tui.state.application_facts import short_image
 from tui.state.console_actions import Offer
 from tui.widgets.text import Tone
+
+if TYPE_CHECKING:
+    from core.api.backend import ConsoleApi
+    from core.api.home.runs import PlanStep
 
 Sentences = list[tuple[str, Tone]]
 
@@ -38,6 +41,8 @@ async def describe_affected(backend: ConsoleApi, offer: Offer, steps: Sequence[P
         return await _describe_way_back(backend, offer)
     if selected.component is None or selected.component.kind != "KubernetesCluster":
         return []
+    from core.progress.plan_summary import removed_machines
+
     cluster = ClusterRef(selected.environment.environment, selected.component.name)
     drained = [selected.part] if name in _DRAINING and selected.part else removed_machines(steps)
     sentences = [sentence for node in drained for sentence in await _describe_pods(backend, cluster, node)]

@@ -10,10 +10,7 @@ from typing import TYPE_CHECKING
 
 from core.api.objects import Target
 from core.api.operations import EditConflict, Replaced, Unconfirmed
-from tui.actions.components import COMPONENT_FLOWS
-from tui.actions.consent import start_run
 from tui.actions.container import choose_container
-from tui.actions.environments import ENVIRONMENT_ACTIONS
 from tui.actions.guardrails import confirm_removals
 from tui.actions.managers import caution_text
 from tui.actions.object_text import show_text
@@ -21,9 +18,8 @@ from tui.actions.operate import operate
 from tui.actions.show import VIEW_ACTIONS
 from tui.actions.why import why
 from tui.dialogs.ask import AskScreen
-from tui.dialogs.confirm import ConfirmScreen
 from tui.dialogs.form import Field
-from tui.dialogs.questions import guardrail_field, live_fields, live_question, port_field, question
+from tui.dialogs.questions import guardrail_field, live_fields, live_question, port_field
 from tui.documents.conflict_screen import Conflict, ConflictScreen, Resolution
 from tui.state.console_actions import Offer
 from tui.state.operations import with_undo_key
@@ -50,11 +46,7 @@ async def perform(screen: MainView, chosen: Offer, presets: Mapping[str, str] | 
         offer = await _confirm_guardrail(screen, offer)
         if offer is None:
             return
-    if name in ENVIRONMENT_ACTIONS:
-        await ENVIRONMENT_ACTIONS[name](screen, offer)
-    elif name in COMPONENT_FLOWS:
-        await COMPONENT_FLOWS[name](screen, offer)
-    elif name in VIEW_ACTIONS:
+    if name in VIEW_ACTIONS:
         await VIEW_ACTIONS[name](screen, offer)
     elif name in ("describe", "yaml"):
         show_text(screen, offer, perform)
@@ -66,17 +58,10 @@ async def perform(screen: MainView, chosen: Offer, presets: Mapping[str, str] | 
         await _forward(screen, offer)
     elif offer.is_live:
         await operate(screen, offer, presets)
-    elif name == "pause" or await _confirm(screen, offer):
-        # A pause needs no question: the same key ends it.
-        await _run(screen, offer)
+    else:
+        from tui.actions.declared import perform_declared
 
-
-async def _confirm(screen: MainView, offer: Offer) -> bool:
-    if offer.action.id == "cancel":
-        return await screen.app.push_screen_wait(ConfirmScreen(screen.shared, question(offer)))
-    from tui.actions.run_question import confirm_action
-
-    return await confirm_action(screen, offer)
+        await perform_declared(screen, offer)
 
 
 def _with_origins(screen: MainView, offer: Offer) -> Offer:
@@ -101,20 +86,6 @@ async def _confirm_guardrail(screen: MainView, offer: Offer) -> Offer | None:
         AskScreen(screen.shared, confirmation, [guardrail_field(offer.text_to_type)])
     )
     return None if values is None else offer.confirmed
-
-
-async def _run(screen: MainView, offer: Offer) -> None:
-    """Start an action on a component, or cancel, pause or resume the environment's run; then follow the run."""
-    runs, environment = screen.shared.backend().runs, offer.selection.environment.environment
-    if offer.action.id == "cancel":
-        await runs.cancel(environment)
-    elif offer.action.id == "pause":
-        await (runs.resume if offer.selection.environment.paused else runs.pause)(environment)
-    else:
-        assert offer.selection.place, "all other actions are only offered for components"
-        await start_run(screen, environment, offer.selection.place, offer.action.id)
-        return
-    await screen.show_run(environment)
 
 
 async def _forward(screen: MainView, offer: Offer) -> None:

@@ -11,7 +11,7 @@ from textual.binding import Binding, BindingType
 from textual.widget import Widget
 
 from core.api.live.writing import ObjectChange, Preview
-from core.progress.plan_summary import listed
+from core.support.spelling import listed
 from tui.compare.aligned import DiffRow, align, unified, with_parents
 from tui.compare.lines import difference_lines
 from tui.dialogs.page import Page

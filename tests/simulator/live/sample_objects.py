@@ -146,3 +146,27 @@ async def _open(live: Live, action: Action, target: Target) -> None:
                     await anext(steps)
         case _:
             raise AssertionError(f"this test does not know how to ask for {action.id}")
+
+
+WITH_VARIABLES: dict[str, Any] = {
+    "name": "main",
+    "image": "nginx:1.29",
+    "resources": {"requests": {"cpu": "300m"}, "limits": {"memory": "65Mi"}},
+    "envFrom": [
+        {"configMapRef": {"name": "settings"}},
+        {"secretRef": {"name": "keys"}, "prefix": "DB_"},
+        {"secretRef": {"name": "absent", "optional": True}},
+    ],
+    "env": [
+        {"name": "MODE", "value": "own"},
+        {"name": "URL", "value": "db://$(DB_PW)@$(HOST)/$(LATER)/$$(HOST)"},
+        {"name": "LATER", "valueFrom": {"fieldRef": {"fieldPath": "metadata.labels['a.example/tier']"}}},
+        {"name": "POD", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}},
+        {"name": "MILLIS", "valueFrom": {"resourceFieldRef": {"resource": "requests.cpu", "divisor": "1m"}}},
+        {"name": "GIBS", "valueFrom": {"resourceFieldRef": {"resource": "limits.memory", "divisor": "1Gi"}}},
+        {"name": "CORES", "valueFrom": {"resourceFieldRef": {"resource": "limits.cpu"}}},
+        {"name": "LOST", "valueFrom": {"configMapKeyRef": {"name": "settings", "key": "nope"}}},
+        {"name": "SPARE", "valueFrom": {"configMapKeyRef": {"name": "settings", "key": "nope", "optional": True}}},
+    ],
+}
+"""A container with every source of variables."""

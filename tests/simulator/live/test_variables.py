@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -11,32 +10,10 @@ from core.api.objects import Target
 from core.api.operations import JournalQuery
 from core.kube.tables.kinds import CONFIG_MAP, POD, SECRET
 from core.support.errors import Refusal
-from tests.simulator.live.sample_objects import create
+from tests.simulator.live.sample_objects import WITH_VARIABLES, create
 from tests.simulator.live.targeting import guarding
 from tests.simulator.live.undoing import encoded
 from tests.simulator.live.world import World
-
-CONTAINER: dict[str, Any] = {
-    "name": "main",
-    "image": "nginx:1.29",
-    "resources": {"requests": {"cpu": "300m"}, "limits": {"memory": "65Mi"}},
-    "envFrom": [
-        {"configMapRef": {"name": "settings"}},
-        {"secretRef": {"name": "keys"}, "prefix": "DB_"},
-        {"secretRef": {"name": "absent", "optional": True}},
-    ],
-    "env": [
-        {"name": "MODE", "value": "own"},
-        {"name": "URL", "value": "db://$(DB_PW)@$(HOST)/$(LATER)/$$(HOST)"},
-        {"name": "LATER", "valueFrom": {"fieldRef": {"fieldPath": "metadata.labels['a.example/tier']"}}},
-        {"name": "POD", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}},
-        {"name": "MILLIS", "valueFrom": {"resourceFieldRef": {"resource": "requests.cpu", "divisor": "1m"}}},
-        {"name": "GIBS", "valueFrom": {"resourceFieldRef": {"resource": "limits.memory", "divisor": "1Gi"}}},
-        {"name": "CORES", "valueFrom": {"resourceFieldRef": {"resource": "limits.cpu"}}},
-        {"name": "LOST", "valueFrom": {"configMapKeyRef": {"name": "settings", "key": "nope"}}},
-        {"name": "SPARE", "valueFrom": {"configMapKeyRef": {"name": "settings", "key": "nope", "optional": True}}},
-    ],
-}
 
 
 @pytest.fixture
@@ -44,7 +21,7 @@ async def pod(alpha: World) -> Target:
     await create(alpha.cluster, CONFIG_MAP, "settings", data={"HOST": "db", "MODE": "shared", "TEXT": "a\nb"})
     await create(alpha.cluster, SECRET, "keys", data=encoded(PW=b"sesame"))
     metadata = {"labels": {"a.example/tier": "web"}}
-    return await create(alpha.cluster, POD, "web", metadata=metadata, spec={"containers": [CONTAINER]})
+    return await create(alpha.cluster, POD, "web", metadata=metadata, spec={"containers": [WITH_VARIABLES]})
 
 
 async def test_each_variable_has_its_value_and_its_origin(alpha: World, pod: Target) -> None:

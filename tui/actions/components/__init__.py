@@ -1,6 +1,6 @@
 """Actions on components that ask for a value or show something: upgrades, counts, passwords and containers.
 
-Those that need only a confirmation are in `tui.actions.perform`.
+Those that need only a confirmation are in `tui.actions.declared`.
 """
 
 from __future__ import annotations
