@@ -193,8 +193,8 @@ def _ranked(column: Column[LiveRow], shape: TableShape) -> Column[LiveRow]:
 
 
 def _naturally(sort: Callable[[LiveRow], SortKey]) -> Callable[[LiveRow], SortKey]:
-    """A column's sort key with the numbers in its texts, such as addresses and versions, in numeric order."""
-    return lambda row: _natural(sort(row))
+    """A column's sort key with the numbers in its texts in numeric order; the bytes of an address are so already."""
+    return lambda row: key if (key := sort(row)) and isinstance(key[-1], bytes) else _natural(key)
 
 
 @lru_cache(maxsize=4096)

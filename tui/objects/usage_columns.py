@@ -99,11 +99,14 @@ class _Meter:
 
     def _points(self, row: LiveRow) -> Sequence[UsagePoint]:
         usage, kind = self._usages.get(row.cluster), row.kind.built_in
-        if usage is None or kind not in ("Node", "Pod") or (kind == "Node" and _is_silent(row)):
+        if usage is None or kind not in ("Node", "Pod"):
             return ()
+        metadata = row.row.metadata
+        if kind == "Node":
+            return () if _is_silent(row) else usage.nodes.get(metadata.name, ())
         if isinstance(row, TreeRow) and row.container:
-            return usage.containers.get(f"{row.namespace}/{row.row.metadata.name}/{row.container}", ())
-        return usage.nodes.get(row.name, ()) if kind == "Node" else usage.pods.get(f"{row.namespace}/{row.name}", ())
+            return usage.containers.get(f"{metadata.namespace}/{metadata.name}/{row.container}", ())
+        return usage.pods.get(f"{metadata.namespace}/{metadata.name}", ())
 
     def _newest(self, row: LiveRow, now: float) -> float | None:
         points = self._points(row)
