@@ -192,7 +192,7 @@ async def test_a_backup_and_its_rehearsal_show(lab: Applications) -> None:
     assert (await transfer.rehearse(file, passphrase, lambda *_: None)).passed
     for component in LINES:
         async with page_of(lab, component) as guide:
-            assert re.search(r"ledger backed up \w+ ago; rehearsed \d+ \w+ ago", page(guide))
+            assert re.search(r"ledger backed up \d+ \w+ ago; rehearsed \d+ \w+ ago", page(guide))
 
 
 @both
