@@ -2,7 +2,7 @@
 
 python = .venv/bin/python
 
-.PHONY: check test demo bench
+.PHONY: check test demo bench site
 
 $(python):
 	sh tests/install
@@ -21,3 +21,6 @@ demo: $(python)
 
 bench: $(python)
 	$(python) -m tests.benchmarks
+
+site: $(python)
+	$(python) -m tests.manual.site

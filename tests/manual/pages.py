@@ -17,7 +17,11 @@ PAGES = {
 
 def prose(page: str) -> str:
     """A page without its code blocks."""
-    return re.sub(r"^ *```.*?^ *```$", "", PAGES[page], flags=re.MULTILINE | re.DOTALL)
+    return without_code(PAGES[page])
+
+
+def without_code(text: str) -> str:
+    return re.sub(r"^ *```.*?^ *```$", "", text, flags=re.MULTILINE | re.DOTALL)
 
 
 def blocks(page: str, language: str) -> list[str]:
@@ -45,6 +49,9 @@ def table_rows(text: str, first_column: str) -> list[list[str]]:
 
 def links(page: str) -> list[tuple[Path, str]]:
     """The file and the anchor of each link or picture that stays in the repository."""
-    source = ROOT / page
-    targets = re.findall(r"\]\((?!\w+:)([^)#\s]*)(?:#([^)]+))?\)", prose(page))
+    return link_targets(ROOT / page, prose(page))
+
+
+def link_targets(source: Path, text: str) -> list[tuple[Path, str]]:
+    targets = re.findall(r"\]\((?!\w+:)([^)#\s]*)(?:#([^)]+))?\)", text)
     return [((source.parent / path).resolve() if path else source, anchor) for path, anchor in targets]

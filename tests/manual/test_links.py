@@ -32,6 +32,13 @@ def test_every_module_that_a_page_runs_exists(page: str) -> None:
     assert [path for path in paths if not (path.with_suffix(".py").exists() or (path / "__main__.py").exists())] == []
 
 
+def test_every_page_that_the_source_names_exists() -> None:
+    files = (file for top in ("core", "tui") for file in (ROOT / top).rglob("*.py"))
+    text = "".join(file.read_text(encoding="utf-8") for file in files)
+    named = set(re.findall(r"\bdocs/(?:architecture|(?:guides|reference|start)/[\w/-]+)\.md", text))
+    assert named and named <= PAGES.keys()
+
+
 def test_the_readme_links_to_the_index_and_that_to_every_page() -> None:
     linked = {file for file, _ in links("docs/README.md")}
     assert [page for page in PAGES if ROOT / page not in linked] == ["docs/README.md"]

@@ -1,4 +1,22 @@
-"""The habits of each identity provider, the manual's settings for it, and a login at its stand-in."""
+"""The habits of each identity provider, the manual's settings for it, and a login at its stand-in.
+
+The sources of the habits and settings:
+
+- Entra ID: Microsoft's docs: "Redirect URI (reply URL) best practices and limitations", "ID token claims reference",
+  "UserInfo endpoint", "OAuth 2.0 device authorization grant", and Graph's "directoryObject: getMemberGroups". Graph's
+  host is the `msgraph_host` of the discovery document, which was seen only in copies of that.
+- Google: the beginnings of "OAuth 2.0 for Mobile & Desktop Apps" and of its page on devices with limited input. The
+  claims are from the reference of its Node.js library. That it demands the secret
+  (googleapis/google-api-dotnet-client#1827), always sends desktop clients a refresh token, and answers with
+  `verification_url` (int128/kubelogin#846) is from others' reports and quotations.
+- Okta: Okta's guides: "Customize tokens returned from Okta with a Groups claim", "Refresh access tokens" and "Device
+  Authorization Grant". That the port must be exact is from others' reports (NVIDIA/OpenShell#1900).
+- Auth0: Auth0's docs: "Application Settings", "Create Custom Claims" and "ID Token Structure". The exact port, the
+  issuer's final `/` and `event.authorization.roles` are from others' reports and examples.
+- GitLab: "GitLab as OpenID Connect identity provider", GitLab's `doorkeeper_openid_connect.rb`, and the source of that
+  library.
+- Dex: the source of Dex 2.45.1: `server/oauth2.go` and `server/deviceflowhandlers.go`.
+"""
 
 from __future__ import annotations
 

@@ -77,6 +77,9 @@ def test_only_a_clear_statement_of_an_image_counts(distribution: str, version: s
 
 
 def test_the_manual_lists_the_systems_and_images_are_built_for_listed_ones() -> None:
-    page = (Path(__file__).parents[3] / "docs/reference/machines.md").read_text()
-    assert [row.lower() for row in re.findall(r"^\| ((?:Debian|Ubuntu) [\d.]+) \|", page, re.MULTILINE)] == [*SYSTEMS]
+    pages = Path(__file__).parents[3] / "docs/reference"
+    (sentence,) = re.findall(r"(?m)^Machines run .*", (pages / "machines.md").read_text())
+    rows = "".join(re.findall(r"(?m)^\| .*? \|", (pages / "tested.md").read_text()))
+    for text in (sentence, rows):
+        assert [name.lower() for name in re.findall(r"(?:Debian|Ubuntu) [\d.]+", text)] == [*SYSTEMS]
     assert {name.replace("-", " ") for name in DISTRIBUTIONS} <= SYSTEMS.keys()
