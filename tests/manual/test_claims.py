@@ -39,7 +39,7 @@ def test_the_help_and_the_manual_name_the_conditions_that_a_successful_deploymen
     conditions = {host_certificates.TYPE, addon_conditions.TYPE, freshness.TYPE, "VersionsMatch"}
     conditions |= {*SELF_EXPLAINING, PODS_CONNECTED, BACKUPS_ON_SCHEDULE, rehearsal_condition.TYPE, small_part.TYPE}
     help_text = CliRunner().invoke(main, ["deploy", "--help"]).output
-    for text in (help_text, dict(table_rows(PAGES["docs/reference/cli.md"], "Exit code"))["0"]):
+    for text in (help_text, section("docs/reference/cli.md", "Exit codes")):
         assert set(re.findall(r"\b(?:[A-Z][a-z]+){2,}\b", text)) == conditions
     assert [page for page, text in PAGES.items() if re.search("with 0 (only )?when every condition", text)] == []
 

@@ -51,9 +51,9 @@ def test_the_architecture_names_every_package_of_core() -> None:
 
 
 @pytest.mark.parametrize("package", ["core/cluster", "core/environment", "core/kube", "core/model"])
-def test_the_architecture_lists_the_subpackages_of_the_largest(package: str) -> None:
+def test_the_internals_list_the_subpackages_of_the_largest(package: str) -> None:
     listed, parent = set(), ""
-    for first_cell, names, _ in table_rows(PAGES["docs/architecture.md"], "In"):
+    for first_cell, names, _ in table_rows(PAGES["INTERNALS.md"], "In"):
         parent = first_cell.strip("`") or parent
         listed |= set(re.findall(r"`(\w+)`", names)) if parent == package else set()
     assert listed == {path.parent.name for path in ROOT.glob(f"{package}/*/__init__.py")}

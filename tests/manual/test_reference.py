@@ -39,7 +39,7 @@ from core.model.schema.versions import minor_of
 from core.simulator.faults import KINDS
 from tests.kubernetes.lab import document
 from tests.manual.key_table import BEGIN, END, key_table
-from tests.manual.pages import PAGES, ROOT, row_names, section, table_rows
+from tests.manual.pages import PAGES, ROOT, row_names, section
 
 KEYS = PAGES["docs/reference/keys.md"]
 DOCUMENT, CLI = "docs/reference/document.md", "docs/reference/cli.md"
@@ -124,9 +124,8 @@ def test_every_field_of_a_docker_host_is_named() -> None:
     assert DockerStandaloneHost.model_fields.keys() <= named
 
 
-def test_every_command_has_its_row() -> None:
-    rows = table_rows(PAGES[CLI].partition("## JSON")[0], "Command")
-    assert {cells[0].strip("`").split()[0] for cells in rows} == main.commands.keys()
+def test_every_command_has_its_line() -> None:
+    assert set(re.findall(r"(?m)^- `([\w-]+)", PAGES[CLI].partition("## Shared options")[0])) == main.commands.keys()
 
 
 def test_every_action_is_named() -> None:
