@@ -63,6 +63,8 @@ def _write_project(root: Path, project: Path) -> None:
         (copy := project / "pages" / file.relative_to(root)).parent.mkdir(parents=True, exist_ok=True)
         copy.write_bytes(_for_python_markdown(file.read_bytes()) if file.suffix == ".md" else file.read_bytes())
     settings = tomllib.loads((ROOT / "zensical.toml").read_text(encoding="utf-8"))
+    for style in settings["project"]["extra_css"]:
+        shutil.copy(ROOT / style, project / "pages" / style)
     settings["project"] |= {"docs_dir": "pages", "nav": navigation(root)}
     (project / "zensical.toml").write_text(tomlkit.dumps(settings), encoding="utf-8")
 
