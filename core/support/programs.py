@@ -97,22 +97,44 @@ def failure(command: Collection[str], completed: Completed) -> Trouble:
     return Trouble(f"`{_shorten(command)}` failed with status {completed.status}{details}", where="this machine")
 
 
+def is_missing(program: str, error: Exception, variables: Mapping[str, str] = os.environ) -> bool:
+    """Whether a program failed to start because there is none of this name in the `PATH` of `variables`.
+
+    The error alone does not tell: that of a folder which cannot be searched takes the place of "No such file"
+    (CPython, Modules/_posixsubprocess.c, `child_exec`).
+    """
+    if not isinstance(error, OSError) or error.filename != program:
+        return False
+    if isinstance(error, FileNotFoundError) or os.sep in program:
+        return isinstance(error, FileNotFoundError)
+    # Unlike pathlib's, this `isfile` raises no error for such a folder.
+    return not any(os.path.isfile(Path(folder, program)) for folder in os.get_exec_path(variables))  # noqa: PTH113
+
+
+def describe_start_error(program: str, error: OSError, variables: Mapping[str, str] = os.environ) -> str:
+    """Why a program did not start, for a message that names it."""
+    return "it is not installed" if is_missing(program, error, variables) else error.strerror or str(error)
+
+
 async def _start(
     command: tuple[str, ...], stdin: int, stderr: int, environment: Mapping[str, str], keep_open: Collection[int]
 ) -> asyncio.subprocess.Process:
+    variables = {**os.environ, **environment}
     try:
         return await asyncio.create_subprocess_exec(
             *command,
             stdin=stdin,
             stdout=PIPE,
             stderr=stderr,
-            env={**os.environ, **environment},
+            env=variables,
             pass_fds=tuple(keep_open),
             umask=_UMASK,
             limit=1 << 20,
         )
-    except FileNotFoundError as error:
-        raise _not_installed(command[0]) from error
+    except OSError as error:
+        if is_missing(command[0], error, variables):
+            raise _not_installed(command[0]) from error
+        raise
 
 
 async def _kill_if_running(process: asyncio.subprocess.Process) -> None:

@@ -13,6 +13,7 @@ import pytest
 from core.support.errors import Transient, Trouble
 from core.support.file_lock import lock_file
 from core.support.programs import lines, run
+from tests.unit.search_paths import OBSTACLES, path_with
 
 
 async def test_output_and_input_pass_through() -> None:
@@ -39,6 +40,18 @@ async def test_a_failure_reports_command_status_and_last_output() -> None:
 async def test_a_program_that_is_not_installed_is_named() -> None:
     with pytest.raises(Trouble, match="the program no-such-program is not installed"):
         await run("no-such-program")
+
+
+@pytest.mark.parametrize("obstacle", OBSTACLES)
+async def test_it_is_named_whatever_else_is_in_the_path(obstacle: str) -> None:
+    with path_with(obstacle), pytest.raises(Trouble, match="the program no-such-program is not installed"):
+        await run("no-such-program")
+
+
+async def test_a_program_without_the_right_to_run_is_not_called_missing(tmp_path: Path) -> None:
+    (tmp_path / "tool").touch(0o644)
+    with pytest.raises(PermissionError):
+        await run("tool", environment={"PATH": str(tmp_path)})
 
 
 async def test_a_program_that_does_not_end_is_killed(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -110,13 +110,16 @@ async def run_program(app: App[None], command: Sequence[str], variables: Mapping
         Trouble: the console does not run in a terminal, or the program cannot be started.
     """
     from core.support.errors import Trouble
+    from core.support.programs import describe_start_error
 
+    environment = {**os.environ, **(variables or {})}
     try:
         with hand_over_terminal(app, fix=f"run it yourself: {' '.join(command)}"), _surviving_interrupts():
-            process = await asyncio.create_subprocess_exec(*command, env={**os.environ, **(variables or {})})
+            process = await asyncio.create_subprocess_exec(*command, env=environment)
             return await process.wait()
     except OSError as error:
-        raise Trouble(f"{command[0]} cannot be started: {error.strerror}") from error
+        cause = describe_start_error(command[0], error, environment)
+        raise Trouble(f"{command[0]} cannot be started: {cause}") from error
 
 
 async def run_session(app: App[None], opening: AbstractAsyncContextManager[Terminal], title: str) -> int | None:

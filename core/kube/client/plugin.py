@@ -19,6 +19,7 @@ from core.kube.client.credentials import Clock, ClusterLogin, Credential
 from core.kube.client.plugin_process import PluginProcess, PluginTerminal
 from core.support.decodable import decodable
 from core.support.errors import Refusal, Trouble
+from core.support.programs import is_missing
 
 Listener = Callable[[LoginEvent], None]
 
@@ -112,10 +113,11 @@ class PluginLogin(ClusterLogin):
             raise Refusal(f"the login program {self._program} needs a terminal", fix=fix)
         interactive = mode != "Never" and process.has_terminal
         command = self._program, *self._config.get("args", ())
+        variables = self._environment(interactive)
         try:
-            output = process.run(command, self._environment(interactive), interactive=interactive)
+            output = process.run(command, variables, interactive=interactive)
         except (OSError, ValueError) as error:
-            cause = "was not found" if isinstance(error, FileNotFoundError) else f"cannot be started: {error}"
+            cause = "was not found" if is_missing(self._program, error, variables) else f"cannot be started: {error}"
             hint = self._config.get("installHint", "").strip() or "install it, or correct the kubeconfig"
             raise Trouble(f"the login program {self._program} {cause}", fix=hint) from None
         if process.status:

@@ -21,6 +21,7 @@ from core.machines.ssh.config import HostEntry, expand_tokens, host_entry
 from core.machines.ssh.errors import LoginRefused
 from core.store.home import expand_path
 from core.support.errors import Refusal, Trouble, Unreachable
+from core.support.programs import describe_start_error
 
 _FAMILIES = {"inet": socket.AF_INET, "inet6": socket.AF_INET6}
 
@@ -118,7 +119,8 @@ def _start(command: Sequence[str], access: Access) -> Proxy:
     try:
         return Proxy(command)
     except OSError as error:
-        raise Refusal(f"its proxy of ~/.ssh/config cannot be started: {error}", where=access.name) from error
+        cause = f"{command[0]}: {describe_start_error(command[0], error)}"
+        raise Refusal(f"its proxy of ~/.ssh/config cannot be started: {cause}", where=access.name) from error
 
 
 def _proxy_command(entry: HostEntry) -> list[str]:

@@ -20,6 +20,7 @@ from core.kube.client.plugin import PluginLogin
 from core.kube.client.session import Session
 from core.support.errors import Refusal, Trouble, Unreachable
 from tests.unit.kube.fake_api import FakeApi, Fault
+from tests.unit.search_paths import OBSTACLES, path_with
 
 V1 = "client.authentication.k8s.io/v1"
 
@@ -140,6 +141,13 @@ async def test_another_program_gets_the_credentials_and_their_successors(
 async def test_a_failed_plugin_says_why(tmp_path: Path, config: dict[str, Any], said: str) -> None:
     with pytest.raises(Trouble, match=said):
         await PluginLogin(plugin_context(tmp_path, **config)).credential()
+
+
+@pytest.mark.parametrize("obstacle", OBSTACLES)
+async def test_a_missing_plugin_is_not_found_whatever_else_is_in_the_path(tmp_path: Path, obstacle: str) -> None:
+    login = PluginLogin(plugin_context(tmp_path, command="no-such-program"))
+    with path_with(obstacle), pytest.raises(Trouble, match="no-such-program was not found"):
+        await login.credential()
 
 
 async def test_a_plugin_that_needs_a_terminal_is_not_started(tmp_path: Path) -> None:
