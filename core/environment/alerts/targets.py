@@ -69,6 +69,7 @@ def _targets(context: EnvironmentContext, site: MachineContext, routes: Sequence
         releases=[f"{reference.namespace}/{reference.name}" for reference in references],
         kubelets={node.name: _eviction(site, node) for node in site.blueprint.layout.nodes},
         savers=saving,
+        dns=site.blueprint.cluster.dns,
     )
 
 

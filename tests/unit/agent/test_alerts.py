@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import time
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from types import SimpleNamespace
 
 import pytest
@@ -81,6 +81,23 @@ def test_only_the_documents_workloads_count_and_only_if_they_want_replicas(world
     helm = {"meta.helm.sh/release-namespace": "shop", "meta.helm.sh/release-name": "shop"}
     world.lists[DEPLOYMENTS] = [deployment("cart", ready=0, labels={}, annotations=helm, namespace="shop")]
     assert world.run(300) == ["site/alpha: down: shop/cart has no ready replica\nalso: web does not exist"]
+
+
+@pytest.mark.parametrize("wanted", [2, 0, None], ids=["unready", "scaled to zero", "deleted"])
+def test_dns_without_a_ready_replica_is_an_outage_as_in_the_status(world: World, wanted: int | None) -> None:
+    world.targets = replace(world.targets, dns=True)
+    world.lists[DEPLOYMENTS][1:] = [deployment("coredns", ready=1, namespace="kube-system")]
+    world.start()
+    assert world.run(300) == []
+    remaining = [] if wanted is None else [deployment("coredns", ready=0, wanted=wanted, namespace="kube-system")]
+    world.lists[DEPLOYMENTS][1:] = remaining
+    assert world.run(300) == ["site/alpha: down: the cluster's DNS has no ready replica"]
+
+
+def test_another_add_on_without_a_ready_replica_only_degrades(world: World) -> None:
+    world.start()
+    world.lists[DEPLOYMENTS].append(deployment("metrics-server", ready=0, namespace="kube-system"))
+    assert world.run(300) == ["site/alpha: degraded: kube-system/metrics-server has no ready replica"]
 
 
 @pytest.mark.parametrize("machine", ["kube-1", "worker"])

@@ -30,6 +30,7 @@ _CONTROLLERS = (
     "/api/v1/replicationcontrollers",
 )
 _PODS = f"/api/v1/pods?labelSelector={MANAGED_BY}%3D{MANAGER}"
+_DNS = "kube-system/coredns"
 _ENDINGS = {
     "OrderFailed": "could not be ordered",
     "RenewalFailed": "could not be renewed",
@@ -92,9 +93,10 @@ class Cluster:
         bare_pods = [pod for pod in self._list(_PODS) if not pod["metadata"].get("ownerReferences")]
         controllers = [item for path in _CONTROLLERS for item in self._list(path)]
         workloads = [item for item in (*controllers, *bare_pods) if _is_declared(item["metadata"], targets)]
-        for metadata in (item["metadata"] for item in workloads if _is_out(item)):
-            name = f"{metadata['namespace']}/{metadata['name']}".removeprefix("default/")
-            health = "degraded" if metadata["namespace"] == "kube-system" else "down"
+        if targets.dns and not any(_name(item) == _DNS and _has_ready_replica(item) for item in controllers):
+            yield Fault(f"object {_DNS}", "down", "the cluster's DNS has no ready replica")
+        for name in (_name(item) for item in workloads if _is_out(item) and _name(item) != _DNS):
+            health = "degraded" if name.startswith("kube-system/") else "down"
             yield Fault(f"object {name}", health, f"{name} has no ready replica")
         existing = {item["metadata"].get("labels", {}).get("id") for item in workloads}
         for name in (name for name in targets.applications if name not in existing):
@@ -137,6 +139,10 @@ def _disk(path: str, stats: JSON) -> Disk:
     return Disk((path,), stats["capacityBytes"], stats["availableBytes"], stats["inodes"], stats["inodesFree"])
 
 
+def _name(workload: JSON) -> str:
+    return f"{workload['metadata']['namespace']}/{workload['metadata']['name']}".removeprefix("default/")
+
+
 def _is_declared(metadata: JSON, targets: Targets) -> bool:
     """Whether a workload is the document's or an add-on; what others have started raises no alarm."""
     notes = metadata.get("annotations", {})
@@ -150,7 +156,12 @@ def _is_out(workload: JSON) -> bool:
     if "containers" in spec:
         return status.get("phase") != "Succeeded" and not _is_ready(workload)
     wanted = spec.get("replicas", status.get("desiredNumberScheduled"))
-    return bool(wanted) and not (status.get("readyReplicas") or status.get("numberReady"))
+    return bool(wanted) and not _has_ready_replica(workload)
+
+
+def _has_ready_replica(controller: JSON) -> bool:
+    status = controller.get("status", {})
+    return bool(status.get("readyReplicas") or status.get("numberReady"))
 
 
 def _is_ready(item: JSON) -> bool:

@@ -45,7 +45,7 @@ class Targets:
 
     `applications` are the names of pods or containers, and `releases` are "NAMESPACE/NAME". `ports` has, for the title
     of each published port, its visit by gateway. The disks are those of `paths`; `kubelets` has each node's thresholds.
-    `savers` are the machines that write scheduled backups.
+    `savers` are the machines that write scheduled backups. With `dns`, the cluster has Gondolier's DNS.
     """
 
     applications: list[str] = field(default_factory=list)
@@ -54,3 +54,4 @@ class Targets:
     releases: list[str] = field(default_factory=list)
     kubelets: dict[str, JSON] = field(default_factory=dict)
     savers: list[str] = field(default_factory=list)
+    dns: bool = False
