@@ -39,11 +39,11 @@ def selection(request: pytest.FixtureRequest) -> specs.Selection:
 
 @pytest.fixture(scope="session")
 def calico(lab: Lab) -> Iterator[Cluster]:
-    """One control plane, two workers and a gateway, with default settings."""
+    """One control plane, two workers and a gateway, with the firewall and WireGuard."""
     yield from running(lab, "calico")
 
 
 @pytest.fixture(scope="session")
 def flannel(lab: Lab) -> Iterator[Cluster]:
-    """The same on Flannel, with three control planes."""
+    """The same on Flannel, with three control planes and without WireGuard."""
     yield from running(lab, "flannel")

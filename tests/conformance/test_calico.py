@@ -1,4 +1,4 @@
-"""Kubernetes' conformance tests, with default settings."""
+"""Kubernetes' conformance tests, on Calico through WireGuard."""
 
 from __future__ import annotations
 

@@ -7,7 +7,7 @@ import tempfile
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -19,6 +19,7 @@ from core.cluster.daemons.addons import ADDONS, addon_objects
 from core.cluster.daemons.docker_engine import cgroup_parent
 from core.cluster.daemons.etcd import etcd_state, initial_file, peer_url
 from core.cluster.daemons.system_objects import Manifest
+from core.cluster.firewall.rules import firewall_state
 from core.cluster.networks import calico
 from core.cluster.networks.calico_settings import CONTROLLERS
 from core.cluster.networks.flannel import flannel_configuration
@@ -31,6 +32,7 @@ from core.cluster.spec.keyring import ENCRYPTION, Key, configuration
 from core.cluster.spec.pki import Leaf, Pair, Pki
 from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts.engine import machine_steps
+from core.environment.firewall.admitted import Addresses, machine_rules
 from core.environment.host_context import HostContext
 from core.machines.state import DesiredState
 from core.model.checks.addons import enabled_addons
@@ -84,7 +86,7 @@ def collect(document: Document, quirks: Callable[[str], Quirks]) -> Desired:
         context.load_components()
         for cluster in context.clusters.values():
             cluster.blueprint.pki = Placeholders(Path(home))
-            cluster.blueprint.quirks = {node.name: quirks(node.name) for node in cluster.blueprint.layout.nodes}
+            cluster.blueprint.quirks = dict(_quirks_with_keys(cluster.blueprint, quirks))
             _add_cluster(desired, context, cluster)
         for host in context.hosts.values():
             host.quirks = quirks(host.node.name)
@@ -92,17 +94,23 @@ def collect(document: Document, quirks: Callable[[str], Quirks]) -> Desired:
     return desired
 
 
+def _quirks_with_keys(blueprint: Blueprint, quirks: Callable[[str], Quirks]) -> Iterator[tuple[str, Quirks]]:
+    """Each machine makes its own key for WireGuard."""
+    for name in (node.name for node in blueprint.layout.nodes):
+        yield name, replace(quirks(name), wireguard_key=f"<key-of-{name}>" if blueprint.cluster.wireguard else "")
+
+
 @contextmanager
-def _recording(desired: Desired) -> Iterator[None]:
+def _recording(noted: Desired) -> Iterator[None]:
     """Note the state or the objects of each step that is made in the block."""
     state_step = MachineContext.state_step
 
-    def note_state(context: MachineContext, phase: Phase, title: str, node: Any, state: Any, **options: Any) -> Any:
-        desired.states[node.name].append(state())
-        return state_step(context, phase, title, node, state, **options)
+    def note_state(context: MachineContext, phase: Phase, title: str, node: Any, desired: Any, **options: Any) -> Any:
+        noted.states[node.name].append(desired())
+        return state_step(context, phase, title, node, desired, **options)
 
     def note_objects(context: ClusterContext, phase: Phase, title: str, objects: Callable[[], Any]) -> Any:
-        desired.objects += objects()
+        noted.objects += objects()
         return objects_step(context, phase, title, objects)
 
     with (
@@ -120,6 +128,8 @@ def _add_cluster(desired: Desired, context: EnvironmentContext, cluster: Cluster
     cluster_steps(cluster, partial(context.machine_spec, blueprint.cluster))
     _add_etcd(desired, blueprint)
     _add_network(desired, blueprint)
+    if context.environment.firewall:
+        _add_firewall(desired, context, cluster)
     if blueprint.cluster.has_duties:
         for node in blueprint.layout.control_planes:
             desired.states[node.name].append(agent_state(blueprint, node, context.name))
@@ -146,6 +156,13 @@ def _add_network(desired: Desired, blueprint: Blueprint) -> None:
     network = blueprint.cluster.network
     settings = CONTROLLERS if network == "calico" else json.loads(flannel_configuration(blueprint))
     desired.settings[f"settings of {network} in etcd"] = settings
+
+
+def _add_firewall(desired: Desired, context: EnvironmentContext, cluster: ClusterContext) -> None:
+    members = list(cluster.blueprint.addresses.values())
+    for node in cluster.blueprint.layout.nodes:
+        rules = machine_rules(context, cluster, node.roles, Addresses(members, members), ssh_port=22)
+        desired.states[node.name].append(firewall_state(rules))
 
 
 def _pod_objects(context: EnvironmentContext, cluster: str) -> Iterator[Manifest]:
