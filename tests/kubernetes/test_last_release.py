@@ -1,4 +1,4 @@
-"""A cluster of the last release is taken over under requests and writes, as the guide to upgrades says."""
+"""A cluster and a Docker host of the last release are taken over under requests and writes."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import json
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -13,6 +14,7 @@ from tests.kubernetes.applications import catalogued, pod
 from tests.kubernetes.lab import Lab, document, public_url
 from tests.kubernetes.ledger import Ledger
 from tests.kubernetes.ledger_backups import back_up, check, kubectl, restore
+from tests.kubernetes.probes import eventually
 from tests.kubernetes.steady_requests import Requests
 from tests.last_release import unpack_last_release
 
@@ -29,10 +31,11 @@ def former(lab: Lab, tmp_path: Path) -> Lab:
 
 @pytest.fixture
 def years(lab: Lab, former: Lab) -> Iterator[Lab]:
-    """The sample cluster with a host name, a database and a Secret, and a Docker host."""
+    """The sample cluster with a host name, a database and a Secret, and a Docker host with a site and a database."""
     declared = json.loads(document(lab.registry)) | {"environment": "years"}
     (site,) = declared["components"][1]["applications"]
-    box = {"kind": "DockerStandaloneHost", "name": "box", "registry": {"mirror": lab.registry}, "applications": [site]}
+    box = {"kind": "DockerStandaloneHost", "name": "box", "registry": {"mirror": lab.registry}}
+    box["applications"] = [site, catalogued("postgresql", "postgresql")]
     web = pod("web", site | {"ports": [{"port": 80, "scope": "public", "host": SHOP}]}, replicas=2)
     declared["components"][1:] = [web, pod("sql", catalogued("postgresql", "postgresql")), box]
     (file := lab.home / "years.yaml").write_text(json.dumps(declared))
@@ -44,8 +47,22 @@ def years(lab: Lab, former: Lab) -> Iterator[Lab]:
     lab.run("destroy", "years", "--yes")
 
 
+def endpoint(lab: Lab, component: str, application: str) -> dict[str, Any]:
+    rows = (row for row in lab.json("endpoints", "years") if row["scope"] == "public")
+    return next(row for row in rows if (row["component"], row["application"]) == (component, application))
+
+
+def ledger_of(lab: Lab, component: str) -> Ledger:
+    database = endpoint(lab, component, "postgresql")
+    password = (lab.home / f"keys/years/secrets/{component}/postgresql/POSTGRES_PASSWORD").read_text()
+    return Ledger(database["address"], database["port"], password)
+
+
 def containers(lab: Lab) -> list[str]:
-    return kubectl(lab, "get", "pods", "--output=jsonpath={..containerStatuses[*].containerID}").split()
+    """Those of the applications, in pods and on the Docker host; a restart changes its entry."""
+    in_pods = kubectl(lab, "get", "pods", "--output=jsonpath={..containerStatuses[*].containerID}")
+    starts = "docker inspect --format '{{.Name}}@{{.State.StartedAt}}' $(docker ps --quiet)"
+    return sorted([*in_pods.split(), *lab.ssh("years", endpoint(lab, "box", "site")["address"], starts).split()])
 
 
 def nodes_of(lab: Lab, application: str) -> set[str]:
@@ -53,28 +70,40 @@ def nodes_of(lab: Lab, application: str) -> set[str]:
     return {item["spec"]["nodeName"] for item in pods["items"] if "deletionTimestamp" not in item["metadata"]}
 
 
-def test_no_request_fails_and_no_row_is_lost(years: Lab, former: Lab) -> None:
-    public = {row["component"]: row for row in former.json("endpoints", "years") if row["scope"] == "public"}
-    gateway, running = public["sql"]["address"], containers(former)
-    password = (years.home / "keys/years/secrets/sql/postgresql/POSTGRES_PASSWORD").read_text()
-    with Ledger(gateway, public["sql"]["port"], password) as ledger:
-        ledger.wait_for_writes()
-        backup = back_up(former, ledger, "former")
-        clients = [Requests(f"http://{gateway}/", SHOP), Requests(public_url([public["box"]]))]
-        for client in clients:
-            client.start()
-        assert [loss for step in years.plan("years") for loss in step["losses"]] == []
-        print(years.run("deploy", "years"))
-        check(years, ledger)
+def take_over(lab: Lab, clients: list[Requests]) -> None:
+    """The last step of the guide to upgrades, while the clients send their requests."""
+    for client in clients:
+        client.start()
+    try:
+        assert [loss for step in lab.plan("years") for loss in step["losses"]] == []
+        print(lab.run("deploy", "years"))
+        eventually(lambda: lab.json("status", "years")["health"] == "well", "the health is well", 180)
+    finally:
         for client in clients:
             client.finish()
-        print(f"{len(ledger.acknowledged)} of {ledger.acknowledged[-1] + 1} rows were acknowledged")
+
+
+def test_no_request_fails_and_no_row_is_lost(years: Lab, former: Lab) -> None:
+    gateway, running = endpoint(former, "sql", "postgresql")["address"], containers(former)
+    clients = [Requests(f"http://{gateway}/", SHOP), Requests(public_url([endpoint(former, "box", "site")]))]
+    with ledger_of(former, "sql") as in_pod, ledger_of(former, "box") as on_host:
+        on_host.wait_for_writes()
+        saved_on_host = set(on_host.acknowledged)
+        backup = back_up(former, in_pod, "former")
+        take_over(years, clients)
+        check(years, in_pod)
+        assert on_host.missing() == set()
+        for ledger in (in_pod, on_host):
+            print(f"{len(ledger.acknowledged)} of {ledger.acknowledged[-1] + 1} rows were acknowledged")
         assert [(bool(client.answered), client.failures) for client in clients] == [(True, [])] * 2
-        assert (containers(years), len(running)) == (running, 3)
+        assert (containers(years), len(running)) == (running, 5)
         assert [len(nodes_of(years, name)) for name in ("kube-dns", "gondolier-ingress")] == [2, 2]
         (ingress,) = years.json("status", "years")["components"][0]["applications"]
         assert (ingress["name"], ingress["reachable"]) == ("gondolier-ingress", True)
-        assert "the database has version" in former.run("status", "years", code=4)
-        restore(years, ledger, backup, years.home / "passphrase")
+
+        latest_on_host = on_host.acknowledged[-1]
+        restore(years, in_pod, backup, years.home / "passphrase")
+        assert latest_on_host in (lost := on_host.missing())
+        assert not lost & saved_on_host
         years.run("deploy", "years")
-        check(years, ledger)
+        check(years, in_pod)

@@ -8,7 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.last_release import unpack_last_release
+from core.support.versions import describe_difference
+from tests.last_release import unpack_last_release, version_in
 from tests.server.commands import PASSPHRASE
 from tests.server.conftest import DOCUMENT
 from tests.server.serving import Server
@@ -22,9 +23,9 @@ LINES = [
     *("why lab/alpha/node/kube-1", "changes lab", "kubeconfig lab/alpha", "action lab/web scale-pod-up"),
     *("plan lab -f next.yaml", "deploy lab --plan next.yaml", "plans lab", "plans lab 1", "tasks lab", "tasks lab 1"),
     *("send lab", "tokens create other --role view -e lab", "tokens", "tokens revoke other", "maintain lab"),
-    *("backup lab saved", "read-only lab on", "read-only lab off", "plan lab -f empty.yaml", "destroy lab --yes"),
-    *("trash", "trash empty --yes"),
+    *("backup lab saved", "read-only lab on", "read-only lab off", "plan lab -f empty.yaml"),
 ]
+REMOVAL = ["destroy lab --yes", "trash", "trash empty --yes"]
 
 
 @pytest.fixture(scope="module")
@@ -57,13 +58,17 @@ def test_a_teams_commands_work(
         server.start()
         first = json.loads(on_server("server token ada --json"))
         laptop.environ |= {"GONDOLIER_TOKEN": first["secret"], "GONDOLIER_PASSPHRASE": PASSPHRASE}
-        assert ("upgrade the server" in run(first["login"].removeprefix("gondolier "))) == (old_side == "server")
+        # Until the version is raised, there is none.
+        advice = describe_difference(version_in(Path(released["PYTHONPATH"]))) if old_side == "server" else ""
+        assert ("upgrade the server" in run(first["login"].removeprefix("gondolier "))) == bool(advice)
         for line in LINES:
             run(line)
         if old_side == "client":
-            assert "No such option" in run("drafts lab api:ada --drop", 2)
+            assert "No such command" in run("job-runs lab/web", 2)
         else:
-            assert "does not have this call – the server has Gondolier 0.3.0" in run("drafts lab api:ada --drop", 4)
+            assert f"does not have this call – {advice}" in run("job-runs lab/web", 4)
+        for line in REMOVAL:
+            run(line)
     finally:
         server.stop()
         on_server("simulator stop --force")
