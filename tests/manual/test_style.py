@@ -60,6 +60,7 @@ USUAL_WORDS = {
     "start/first-cluster": "quick start",
     "start/own-machines": "VPS, bare metal",
     "start/team": "multi-user",
+    "start/tutorial": "tutorial, Docker Compose, self-host",
 }
 """What somebody who knows the field, but not Gondolier, would type to find each page."""
 
