@@ -34,7 +34,7 @@ def years(lab: Lab, former: Lab) -> Iterator[Lab]:
     """The sample cluster with a host name, a database and a Secret, and a Docker host with a site and a database."""
     declared = json.loads(document(lab.registry)) | {"environment": "years"}
     (site,) = declared["components"][1]["applications"]
-    box = {"kind": "DockerStandaloneHost", "name": "box", "registry": {"mirror": lab.registry}}
+    box: dict[str, Any] = {"kind": "DockerStandaloneHost", "name": "box", "registry": {"mirror": lab.registry}}
     box["applications"] = [site, catalogued("postgresql", "postgresql")]
     web = pod("web", site | {"ports": [{"port": 80, "scope": "public", "host": SHOP}]}, replicas=2)
     declared["components"][1:] = [web, pod("sql", catalogued("postgresql", "postgresql")), box]
