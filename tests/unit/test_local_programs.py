@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import os
 import signal
+import subprocess
 from pathlib import Path
 from typing import Any
 
@@ -12,7 +13,7 @@ import pytest
 
 from core.support.errors import Transient, Trouble
 from core.support.file_lock import lock_file
-from core.support.programs import lines, run
+from core.support.programs import describe_start_error, lines, run
 from tests.unit.search_paths import OBSTACLES, path_with
 
 
@@ -46,6 +47,14 @@ async def test_a_program_that_is_not_installed_is_named() -> None:
 async def test_it_is_named_whatever_else_is_in_the_path(obstacle: str) -> None:
     with path_with(obstacle), pytest.raises(Trouble, match="the program no-such-program is not installed"):
         await run("no-such-program")
+
+
+@pytest.mark.parametrize("obstacle", OBSTACLES)
+def test_those_who_start_programs_themselves_get_the_same_cause(obstacle: str) -> None:
+    with path_with(obstacle):
+        with pytest.raises(OSError, match="no-such-program") as raised:
+            subprocess.run(["no-such-program"], check=False)
+        assert describe_start_error("no-such-program", raised.value) == "it is not installed"
 
 
 async def test_a_program_without_the_right_to_run_is_not_called_missing(tmp_path: Path) -> None:
