@@ -13,7 +13,8 @@ from core.kube.client.api import Cluster, Object
 from core.model.phases import Phase
 from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.release import HelmRelease
-from core.support.errors import Refusal
+from core.support.errors import Refusal, Transient
+from core.workloads.admission import Webhook, awaiting_webhooks, silent_webhook
 from core.workloads.manifests.commands import Live, taken_names_error
 from core.workloads.manifests.handover import ChartObjects, DeclaredOwners
 from core.workloads.manifests.inventory import read_inventory, write_inventory
@@ -50,7 +51,7 @@ def manifest_steps(
     for component in context.manifests:
         reconciler = Manifests(context, component, declared_owners)
         steps.append(_step(component.name, Phase.MANIFESTS, f"raw objects of {component.name}", reconciler))
-    return steps
+    return [awaiting_webhooks(context, step) for step in steps]
 
 
 def _step(name: str, phase: Phase, title: str, reconciler: Manifests | ManifestRemoval) -> Step:
@@ -148,11 +149,23 @@ class Manifests:
                 cluster, name, live[name], self._declared_owners.manifest(self._component)
             )
             report(f"{name} now belongs to {self._component}")
-        for desired in self._differing(live):
-            await apply_owned(cluster, desired.body, self._is_ours)
-            report(f"{desired.name} {'updated' if desired.name in live else 'created'}")
-            if desired.name.kind == "CustomResourceDefinition":
-                await wait_until_served(cluster, desired)
+        # What a webhook needs to become ready may be among the later objects.
+        unadmitted: dict[tuple[str, str], Transient] = {}
+        for desired in (each for each in self._differing(live) if each.name.group_kind not in unadmitted):
+            try:
+                await self._apply_object(cluster, desired, live, report)
+            except Transient as failure:
+                if desired.name.kind in ("Namespace", "CustomResourceDefinition") or not silent_webhook(failure):
+                    raise
+                unadmitted[desired.name.group_kind] = failure
+        if unadmitted:
+            raise next(iter(unadmitted.values()))
+
+    async def _apply_object(self, cluster: Cluster, desired: DesiredObject, live: Live, report: Report) -> None:
+        await apply_owned(cluster, desired.body, self._is_ours)
+        report(f"{desired.name} {'updated' if desired.name in live else 'created'}")
+        if desired.name.kind == "CustomResourceDefinition":
+            await wait_until_served(cluster, desired)
 
     def _differing(self, live: Live) -> list[DesiredObject]:
         return [desired for desired in self._desired if differs(desired, live.get(desired.name))]
@@ -222,7 +235,10 @@ class Manifests:
     async def _change(self, cluster: Cluster, desired: DesiredObject, live: Live) -> Change:
         """A change with the result of a dry run on the server, like `kubectl diff`."""
         current = live.get(desired.name)
-        after = desired.body if current is None else await cluster.apply(desired.body, dry_run=True)
+        after = desired.body if current is None else await _try_out(cluster, desired)
+        if isinstance(after, Webhook):
+            unchecked = f"the difference is unknown while {after} does not answer"
+            return replace(self._object_change(desired, current, desired.body), before="", after=unchecked)
         return self._object_change(desired, current, after)
 
     def _object_change(self, desired: DesiredObject, live: Object | None, after: Object) -> Change:
@@ -241,7 +257,17 @@ class Manifests:
             for desired in differing
             if desired.name.namespace not in new_namespaces and await is_served(cluster, desired.name)
         ]
-        await asyncio.gather(*(cluster.apply(desired.body, dry_run=True) for desired in checkable))
+        await asyncio.gather(*(_try_out(cluster, desired) for desired in checkable))
+
+
+async def _try_out(cluster: Cluster, desired: DesiredObject) -> Object | Webhook:
+    """The result of a dry run, or the webhook that is not there to judge it: the same run may be what starts that."""
+    try:
+        return await cluster.apply(desired.body, dry_run=True)
+    except Transient as failure:
+        if (webhook := silent_webhook(failure)) is None:
+            raise
+        return webhook
 
 
 def _earlier(context: WorkloadContext, component: KubernetesManifest) -> list[KubernetesManifest | HelmRelease]:

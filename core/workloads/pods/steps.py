@@ -12,6 +12,7 @@ from core.engine.step import Advice, Change, Report, Step, component_step
 from core.model.phases import Phase
 from core.model.ports.endpoint import Endpoint
 from core.model.schema.pod import KubernetesPod
+from core.workloads.admission import awaiting_webhooks
 from core.workloads.endpoints import endpoint_lines, scope_advice, widened_ports
 from core.workloads.hooks import Hooks, find_hooks, finish_step, start_step
 from core.workloads.pods.claims import Claims
@@ -40,7 +41,7 @@ def pod_steps(context: WorkloadContext, *, timeout: float = _TIMEOUT) -> list[St
     removal, title = PodRemoval(context), "remove pods that are no longer declared"
     return [
         component_step(context.name, Phase.REMOVE_PODS, title, removal.probe, removal.apply),
-        *(step for pod in context.pods for step in _steps(context, pod, timeout)),
+        *(awaiting_webhooks(context, step) for pod in context.pods for step in _steps(context, pod, timeout)),
     ]
 
 

@@ -10,6 +10,7 @@ from core.engine.step import Step, component_step
 from core.model.phases import Phase
 from core.model.schema.release import HelmRelease
 from core.support.errors import Trouble
+from core.workloads.admission import awaiting_webhooks
 from core.workloads.object_reference import ObjectRef
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.readiness import deadline_for
@@ -46,5 +47,6 @@ def _release_steps(context: WorkloadContext, installation: Installation, release
     install = component_step(name, Phase.RELEASE, title, installation.probe, installation.apply)
     ready = component_step(name, Phase.RELEASE_READY, f"{name} is ready", readiness.probe, readiness.apply)
     install = replace(install, deadline=deadline, advice=installation.advice, losses=installation.losses)
+    install = awaiting_webhooks(context, install, release.timeout)
     ready = replace(ready, deadline=deadline_for(release.timeout))
     return [install, ready] if release.wait else [install]

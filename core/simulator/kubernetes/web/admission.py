@@ -11,6 +11,7 @@ from core.simulator.kubernetes.objects import Objects
 from core.simulator.kubernetes.pod_defaults import PRIORITIES
 from core.simulator.kubernetes.unstructured import Object
 from core.simulator.kubernetes.web.backend import Backend
+from core.simulator.kubernetes.web.webhooks import require_webhooks
 
 _CLASSES = "priorityclasses.scheduling.k8s.io"
 
@@ -19,6 +20,7 @@ def admit(backend: Backend, kind: Kind, obj: Object, before: Object | None) -> N
     """Admit and complete a created object, or a changed one (`before` is its old state). ApiError 403, 404 or 422."""
     if before is None and kind.namespaced:
         check_namespace(backend.objects, kind, obj)
+    require_webhooks(backend.objects, kind, "CREATE" if before is None else "UPDATE")
     if kind.resource == "services":
         backend.addresses.allocate(obj, before)
     if kind.resource == "pods" and before is None:
