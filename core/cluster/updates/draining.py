@@ -3,21 +3,19 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Sequence
 
-from core.api.live.selectors import parse_selector, selects
 from core.cluster.context import ClusterContext, single_change
 from core.cluster.etcd.restore_request import pending_restore
 from core.cluster.spec.layout import Node
+from core.cluster.updates.budgets import Held, crowded_pods, held_pods, is_handed_over, list_budgets
 from core.cluster.updates.displaced import note_displaced
 from core.engine.step import Change, Loss, Report, Step
 from core.kube.client import paths
 from core.kube.client.api import Object
-from core.kube.client.selectors import selector_of
 from core.kube.operations.drain import NodePods, check_losses, drain, evict_pods, pod_name, sort_pods
-from core.kube.rows import PodRow, PodSpec, Selector
-from core.kube.rows.common import Metadata, Part
-from core.kube.rows.status_text import is_true
+from core.kube.rows import PodRow, PodSpec
+from core.kube.rows.common import Part
 from core.machines.unit_actions import start_command
 from core.model.phases import Trait
 from core.support.errors import Refusal
@@ -26,8 +24,6 @@ _FORCE_HINT = "set `updates.drain.force: true` for the cluster in its document"
 
 _FORCED_SECONDS = 120
 """Time for the pods that a forced drain deletes after its timeout."""
-
-_BUDGETS = "/apis/policy/v1/poddisruptionbudgets"
 
 _CORDON = "node.kubernetes.io/unschedulable"
 """The taint of a cordoned node."""
@@ -49,38 +45,6 @@ class _Pod(PodRow, frozen=True):
         return any(
             toleration.key in ("", key) and toleration.effect in ("", effect) for toleration in self.spec.tolerations
         )
-
-
-class _BudgetSpec(Part, frozen=True):
-    selector: Selector | None = None
-
-
-class _BudgetStatus(Part, frozen=True):
-    expected_pods: int = 0
-    desired_healthy: int = 0
-    disruptions_allowed: int = 0
-
-
-class _Budget(Part, frozen=True):
-    metadata: Metadata
-    spec: _BudgetSpec = _BudgetSpec()
-    status: _BudgetStatus = _BudgetStatus()
-
-    def blocks_for_good(self, pod: PodRow) -> bool:
-        """Whether the budget needs all of its pods, so that waiting does not help.
-
-        It allows one eviction per healthy pod beyond the desired number (kubernetes, pkg/controller/disruption). Pods
-        that are not ready may leave by other rules (pkg/registry/core/pod/storage/eviction.go).
-        """
-        return 0 < self.status.expected_pods <= self.status.desired_healthy and self.counts(pod)
-
-    def counts(self, pod: PodRow) -> bool:
-        """Whether this is one of the budget's healthy pods."""
-        selector = self.spec.selector
-        if selector is None or self.metadata.namespace != pod.metadata.namespace:
-            return False
-        counted = is_true(pod.status.conditions, "Ready") and pod.metadata.deletion_timestamp is None
-        return counted and selects(parse_selector(selector_of(selector)), pod.metadata.labels)
 
 
 class BlockedDrain(Refusal):
@@ -139,10 +103,11 @@ async def pods_repelled(context: ClusterContext, node: Node, taint: str | None) 
 
 async def evict(context: ClusterContext, node: Node, node_pods: NodePods, report: Report) -> None:
     """Evict only these pods as a drain does, without a cordon."""
-    await _refuse_blocked(context, node, node_pods)
+    api, options = await context.api(), context.blueprint.cluster.updates.drain
+    live = await api.get(paths.node(node.name))
+    await _check_evictions(context, node, node_pods, cordoned=bool(live and live["spec"].get("unschedulable")))
     await _start_kubelet(context, node, report)
     note_displaced(context, node_pods.moved)
-    api, options = await context.api(), context.blueprint.cluster.updates.drain
     await evict_pods(
         api,
         node.name,
@@ -173,19 +138,22 @@ async def drain_changes(
     node_pods = await pods_to_move(context, node, live)
     if live["spec"].get("unschedulable") and not (node_pods.without(spared).moved or node_pods.orphans):
         return []
-    return await eviction_changes(context, node, node_pods, "cordon")
+    return await eviction_changes(context, node, node_pods, "cordon", spared)
 
 
-async def eviction_changes(context: ClusterContext, node: Node, node_pods: NodePods, first: str) -> list[Change]:
+async def eviction_changes(
+    context: ClusterContext, node: Node, node_pods: NodePods, first: str, spared: Collection[str] = ()
+) -> list[Change]:
     """The changes of evicting these pods; `first` names what is done to the node before.
 
     Raises `BlockedDrain` if the pods cannot leave.
     """
-    await _refuse_blocked(context, node, node_pods)
+    awaited = await _check_evictions(context, node, node_pods, spared, cordoned=first == "cordon")
+    waits = [Change("wait", f"pod {held}, until its operator has switched to another pod") for held in awaited]
     deleted = [Change("delete", f"pod {pod_name(pod)}") for pod in node_pods.orphans]
     emptied = [Change("delete", f"data in emptyDir volumes of pod {pod_name(pod)}") for pod in node_pods.unapproved]
     moving = first + (f", and move {', '.join(map(pod_name, node_pods.moved))}" if node_pods.moved else "")
-    return [*single_change("update", f"node {node.name}", moving), *deleted, *emptied]
+    return [*single_change("update", f"node {node.name}", moving), *waits, *deleted, *emptied]
 
 
 async def drain_losses(context: ClusterContext, node: Node) -> list[Loss]:
@@ -223,7 +191,7 @@ async def refuse_disruption(context: ClusterContext, node: Node, live: Object) -
     if context.blueprint.cluster.updates.drain.force:
         return
     pods = (await pods_to_move(context, node, live)).moved
-    budgets = await (await context.api()).list(_BUDGETS, _Budget)
+    budgets = await list_budgets(await context.api())
     if names := [
         f"{budget.metadata.namespace}/{budget.metadata.name}"
         for budget in budgets
@@ -236,23 +204,39 @@ async def refuse_disruption(context: ClusterContext, node: Node, live: Object) -
         )
 
 
-async def _refuse_blocked(context: ClusterContext, node: Node, node_pods: NodePods) -> None:
-    if context.blueprint.cluster.updates.drain.force:
-        return
+async def _check_evictions(
+    context: ClusterContext, node: Node, node_pods: NodePods, spared: Collection[str] = (), *, cordoned: bool
+) -> list[Held]:
+    """The pods that can leave only after their operators have seen the cordon. Raises `BlockedDrain` for others."""
+    api = await context.api()
+    held = await held_pods(api, node_pods.moved)
+    awaited = [each for each in held if cordoned and await is_handed_over(api, each, spared)]
+    if not context.blueprint.cluster.updates.drain.force:
+        _refuse_blocked(context, node, node_pods, [each for each in held if each not in awaited])
+        if cordoned:
+            await _refuse_crowded(context, node, node_pods.without(spared))
+    return awaited
+
+
+async def _refuse_crowded(context: ClusterContext, node: Node, node_pods: NodePods) -> None:
+    staying = {pod.metadata.uid for pod in node_pods.moved}
+    if len(staying) > 1 and (held := await crowded_pods(await context.api(), node.name, staying)):
+        names = ", ".join(map(str, held))
+        raise BlockedDrain(
+            f"these pods have local volumes on node {node.name}, and their budgets do not let them all stop: {names}",
+            where=context.name,
+            fix=f"first add a worker and replace this one, which parts them, or loosen their budgets, or {_FORCE_HINT}",
+        )
+
+
+def _refuse_blocked(context: ClusterContext, node: Node, node_pods: NodePods, held: Sequence[Held]) -> None:
     try:
         check_losses(node_pods, node.name, context.name, empty=True, forcing=_FORCE_HINT)
     except Refusal as refusal:
         raise BlockedDrain(refusal.what, where=refusal.where, fix=refusal.fix) from None
-    budgets = await (await context.api()).list(_BUDGETS, _Budget) if node_pods.moved else ()
-    blocked = [
-        f"{pod_name(pod)} (budget {budget.metadata.name})"
-        for budget in budgets
-        for pod in node_pods.moved
-        if budget.blocks_for_good(pod)
-    ]
-    if blocked:
+    if names := ", ".join(map(str, held)):
         raise BlockedDrain(
-            f"disruption budgets that need all of their pods keep these on node {node.name}: {', '.join(blocked)}",
+            f"disruption budgets that need all of their pods keep these on node {node.name}: {names}",
             where=context.name,
-            fix=f"first give the workloads more replicas or loosen their budgets, or {_FORCE_HINT}",
+            fix=f"first give the workloads more replicas on other nodes or loosen their budgets, or {_FORCE_HINT}",
         )

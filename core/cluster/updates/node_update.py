@@ -27,8 +27,15 @@ from core.cluster.updates.draining import (
 from core.engine.step import Change, Loss, Report, Step
 from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
-from core.kube.operations.availability import complete_workloads, wait_until_complete, workload_names
+from core.kube.operations.availability import (
+    IncompleteWorkloads,
+    complete_workloads,
+    wait_until_complete,
+    workload_names,
+)
 from core.kube.operations.drain import uncordon
+from core.kube.operations.operated import ready_instances, wait_for_instances
+from core.kube.rows import PodRow
 from core.machines.facts import gather
 from core.machines.state import DesiredState
 from core.model.phases import Phase
@@ -56,11 +63,12 @@ class UpdateMark(msgspec.Struct, frozen=True):
     """What must be undone at the end of a node's update.
 
     `cordoned` is false for a node that somebody else had cordoned. `workloads` are the API paths of the complete
-    workloads that lost a pod.
+    workloads that lost a pod, and `instances` has how many ready pods the custom resources had that lost one.
     """
 
     cordoned: bool = True
     workloads: tuple[str, ...] = ()
+    instances: dict[str, int] = {}
 
 
 def needs_drain(changes: Collection[Change]) -> bool:
@@ -149,15 +157,19 @@ async def _begin(
     drained = wants_drain and await can_drain(context, node)
     if wants_drain and not drained:
         report(f"{node.name} is not drained, as no other node takes its pods; some may restart", "warning")
-    previous_mark = _mark_of(live)
-    cordoned = previous_mark.cordoned if previous_mark else not live["spec"].get("unschedulable", False)
     loses_pods = drained or (wants_drain and start.stops_pods)
-    moved = await complete_workloads(api, (await pods_to_move(context, node, live)).moved) if loses_pods else ()
-    mark = UpdateMark(cordoned, tuple(dict.fromkeys((*(previous_mark.workloads if previous_mark else ()), *moved))))
+    mark = await _next_mark(api, live, (await pods_to_move(context, node, live)).moved if loses_pods else ())
     annotation = {UPDATING: msgspec.json.encode(mark).decode()}
     await api.patch(paths.node(node.name), {"metadata": {"annotations": annotation}})
     if drained:
         await drain_node(context, node, report)
+
+
+async def _next_mark(api: Cluster, live: Object, leaving: Sequence[PodRow]) -> UpdateMark:
+    """What an interrupted run has noted stays: the pods that it has evicted are missing by now."""
+    previous = _mark_of(live) or UpdateMark(cordoned=not live["spec"].get("unschedulable", False))
+    workloads = tuple(dict.fromkeys((*previous.workloads, *await complete_workloads(api, leaving))))
+    return UpdateMark(previous.cordoned, workloads, await ready_instances(api, leaving) | previous.instances)
 
 
 async def finish_update(api: Cluster, node: str, report: Report) -> None:
@@ -168,13 +180,16 @@ async def finish_update(api: Cluster, node: str, report: Report) -> None:
         return
     if mark.cordoned:
         await uncordon(api, node)
-    await _wait_for_workloads(api, node, mark.workloads, report)
+    for incomplete in await asyncio.gather(
+        wait_until_complete(api, mark.workloads, WORKLOADS_TIMEOUT),
+        wait_for_instances(api, mark.instances, WORKLOADS_TIMEOUT),
+    ):
+        _require_complete(api, node, incomplete, report)
     await api.patch(paths.node(node), {"metadata": {"annotations": {UPDATING: None}}})
 
 
-async def _wait_for_workloads(api: Cluster, node: str, workloads: Sequence[str], report: Report) -> None:
-    """Wait until the workloads are complete; those with unschedulable pods are reported and skipped."""
-    incomplete = await wait_until_complete(api, workloads, WORKLOADS_TIMEOUT)
+def _require_complete(api: Cluster, node: str, incomplete: IncompleteWorkloads, report: Report) -> None:
+    """Workloads whose missing pods have no node are reported and skipped."""
     if incomplete.unplaced:
         report(f"no node takes pods of {workload_names(incomplete.unplaced)}: continuing without them", "warning")
     if incomplete.waiting:

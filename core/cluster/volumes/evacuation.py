@@ -7,12 +7,15 @@ from dataclasses import dataclass, field, replace
 
 from core.cluster.context import ClusterContext
 from core.cluster.spec.layout import Node
+from core.cluster.updates.budgets import held_pods
 from core.cluster.volumes import moving
 from core.cluster.volumes.copies import Survey, survey_volumes
 from core.cluster.volumes.host_paths import announcing, losses_with
 from core.cluster.volumes.local import ROOTS, LocalVolume
 from core.cluster.waiting import api_problem
 from core.engine.step import Change, Loss, Report, Step
+from core.kube.client import paths
+from core.kube.operations.operated import Instance
 from core.machines.directory_trees import TREE_TIMEOUT, find_trees
 from core.model.phases import Phase
 from core.support.errors import Refusal, Transient, Unreachable
@@ -58,7 +61,7 @@ class Evacuation:
         survey = await self._survey()
         if {f"data of {volume.title}" for volume in self._lost(survey)} - {change.subject for change in changes}:
             raise Transient("more data is missing than a moment ago", where=self.node.name)
-        for move in await self._moves(survey):
+        for move in await self._held_last(await self._moves(survey)):
             await moving.move_volumes(self.context, survey, move, report, self.evict)
         missing = self._without_data(survey)
         for volume in (volume for volume in missing if not volume.movable):
@@ -98,6 +101,16 @@ class Evacuation:
             if volumes
             else []
         )
+
+    async def _held_last(self, moves: Sequence[moving.VolumeMove]) -> Sequence[moving.VolumeMove]:
+        """An operator lets a primary go only after the replicas have left its node."""
+        if len(moves) < 2:
+            return moves
+        api = await self.context.api()
+        pods = await api.list(paths.pods(), Instance, fields=f"spec.nodeName={self.node.name}")
+        held = {each.pod.metadata.uid for each in await held_pods(api, pods)}
+        claims = {claim for pod in pods if pod.metadata.uid in held for claim in pod.claims}
+        return sorted(moves, key=lambda move: any(volume.claim in claims for volume in move.volumes))
 
     async def _survey(self) -> Survey:
         """Raises `Unreachable` if a running machine with volumes does not answer: that is no reason to give them up."""

@@ -8,6 +8,7 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
+from core.api.built_in import built_in
 from core.cluster.volumes.local import LocalVolume
 from core.cluster.volumes.scheduling import Pod, fits, tolerates
 from core.kube.client import paths
@@ -66,17 +67,25 @@ class Placement:
     ) -> list[str]:
         """The candidate nodes for a volume, best first.
 
-        The criteria, in order: it has the pods' other volumes, suits the volume, is a worker, has few volumes, is
-        `new`.
+        The criteria, in order: it has the pods' other volumes, suits the volume, has the data of no other replica, is a
+        worker, has few volumes, is `new`.
         """
         shared = {member.node for member in self.colocated(volume)}
         volume_counts = Counter(counted.node for counted in self.volumes)
+        taken = self._nodes_of_other_replicas(volume)
 
-        def rank(node: str) -> tuple[bool, bool, bool, int, bool, str]:
-            is_unfit = not self.suits(volume, node)
-            return node not in shared, is_unfit, node not in workers, volume_counts[node], node not in new, node
+        def rank(node: str) -> tuple[int, ...]:
+            suitability = (node in taken) if self.suits(volume, node) else 2
+            return node not in shared, suitability, node not in workers, volume_counts[node], node not in new
 
-        return sorted(candidates, key=rank)
+        return sorted(sorted(candidates), key=rank)
+
+    def _nodes_of_other_replicas(self, volume: LocalVolume) -> set[str]:
+        """Nothing would part two replicas again whose volumes are on one node."""
+        sets = {consumer.replica_of for consumer in self.consumers(volume)} - {""}
+        claims = {claim for pod in (*self.pods, *self.templates) if pod.replica_of in sets for claim in pod.claims}
+        claims -= {member.claim for member in self.colocated(volume)}
+        return {other.node for other in self.volumes if other.claim in claims}
 
     def strays(self, volume: LocalVolume, workers: Collection[str]) -> list[LocalVolume]:
         """Those of the volumes that belong together which are not on the best of their nodes."""
@@ -112,12 +121,21 @@ def is_active(pod: Object) -> bool:
 
 
 def _template(owner: Object, template: Object) -> Pod:
-    return Pod(owner["metadata"]["namespace"], template.get("metadata", {}).get("labels") or {}, template["spec"])
+    metadata, labels = owner["metadata"], template.get("metadata", {}).get("labels") or {}
+    return Pod(metadata["namespace"], labels, template["spec"], replica_of=replica_of(metadata))
+
+
+def replica_of(metadata: Object) -> str:
+    """The uid of the StatefulSet or custom resource that controls a pod, whose pods may replicate each other's data."""
+    owners = (owner for owner in metadata.get("ownerReferences") or () if owner.get("controller"))
+    sets = (owner for owner in owners if built_in(owner["apiVersion"], owner["kind"]) in ("StatefulSet", ""))
+    return next((str(owner["uid"]) for owner in sets), "")
 
 
 def _replicas(stateful: Object, volumes: Sequence[LocalVolume]) -> Iterator[Pod]:
     """A StatefulSet's template, and its pods with their own claims: TEMPLATE-SET-ORDINAL."""
     template, name = _template(stateful, stateful["spec"]["template"]), stateful["metadata"]["name"]
+    template = replace(template, replica_of=stateful["metadata"].get("uid", ""))
     prefixes = [f"{claim['metadata']['name']}-{name}-" for claim in stateful["spec"].get("volumeClaimTemplates") or ()]
     if not prefixes:
         yield template

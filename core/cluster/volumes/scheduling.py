@@ -19,12 +19,16 @@ from core.support.quantities import parse_quantity
 
 @dataclass(frozen=True)
 class Pod:
-    """A pod, or a workload's template of one. `node` is where it runs or has to run; empty if undecided."""
+    """A pod, or a workload's template of one. `node` is where it runs or has to run; empty if undecided.
+
+    `replica_of` is the uid of its StatefulSet or custom resource, if it has one.
+    """
 
     namespace: str
     labels: Mapping[str, str]
     spec: Object
     node: str = ""
+    replica_of: str = ""
 
     @cached_property
     def requests(self) -> Counter[str]:

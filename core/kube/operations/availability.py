@@ -82,12 +82,13 @@ async def _has_spare(api: Cluster, workload: str) -> bool:
         return True
     labels, namespace = live["spec"]["selector"].get("matchLabels", {}), live["metadata"]["namespace"]
     pods = await api.list(paths.pods(namespace), PodRow, labels=paths.selector(labels))
-    serving = sum(_is_serving(pod) and workload in controllers(pod) for pod in pods)
+    serving = sum(is_serving(pod) and workload in controllers(pod) for pod in pods)
     desired: int = live["spec"].get("replicas", 1)
     return desired - serving < max(1, desired // 4)
 
 
-def _is_serving(pod: PodRow) -> bool:
+def is_serving(pod: PodRow) -> bool:
+    """Whether a pod is ready, and not about to end."""
     return is_true(pod.status.conditions, "Ready") and pod.metadata.deletion_timestamp is None
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -104,6 +105,14 @@ def test_a_volume_follows_those_that_share_a_pod_with_it() -> None:
     assert placement.ranked(LEDGER, NODES, NODES)[0] == "n2"
     assert [member.name for member in placement.strays(LEDGER, NODES)] == ["ledger", "log"]
     assert placement.ranked(volumes[-1], NODES, NODES)[0] == "n1"
+
+
+def test_a_volume_avoids_the_data_of_another_replica_even_on_a_stand_in() -> None:
+    volumes, workers = [LEDGER, volume("other", "n1")], ["n1"]
+    strangers = [pod("ledger"), pod("other")]
+    replicas = [replace(each, replica_of="uid-of-database") for each in strangers]
+    assert Placement(NODES, strangers, [], volumes).ranked(LEDGER, NODES, workers)[:2] == ["n1", "n2"]
+    assert Placement(NODES, replicas, [], volumes).ranked(LEDGER, NODES, workers)[:2] == ["n2", "n1"]
 
 
 def test_the_reminder_of_a_loss_ends() -> None:
