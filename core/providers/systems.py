@@ -27,11 +27,13 @@ SUPPORTED = ", ".join(system.capitalize() for system in SYSTEMS)
 
 _VERSIONS = {"debian": re.compile(r"\d\d?(?=(\.\d+)*$)"), "ubuntu": re.compile(r"\d\d\.\d\d(?=(\.\d+)?$)")}
 
+
 def check_system(name: str, system: str, in_use: Collection[str]) -> None:
     """Raises `Refusal` for a system that is neither listed nor `in_use` on the environment's other machines."""
     if system not in SYSTEMS and system not in in_use:
         title = f"{system}testing or unstable" if system.endswith(" ") else system
         raise Refusal(f"{title.capitalize()} is not supported", where=name, fix=f"use one of {SUPPORTED}")
+
 
 def stated_system(distribution: str, version: str) -> str:
     """The system that an image's publisher states in free text, without its point release; "" if that is unclear."""

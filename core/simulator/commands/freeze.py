@@ -12,7 +12,7 @@ from core.simulator.shell.scripts import script
 @script(r"#!/bin/sh\n# Holds directories still while they are read")
 async def hold(call: Call, text: str) -> int:
     """Copies the directories, as a machine with enough space does, and ends when its lease is removed."""
-    lease, _, *directories = (
+    lease, company, _, *directories = (
         call.environ[str(at)] for at in range(1, len(call.environ) + 1) if str(at) in call.environ
     )
     files = call.machine.files
@@ -20,10 +20,11 @@ async def hold(call: Call, text: str) -> int:
     try:
         for copy, directory in copies.items():
             files.copy(directory, copy)
-        files.write(lease, b"")
-        call.out("copied\n")
-        while files.exists(lease):
-            await asyncio.sleep(0.02)
+        for word in ("copied",) if company == "alone" else ("ready", "held", "copied"):
+            files.write(lease, b"")
+            call.out(f"{word}\n")
+            while files.exists(lease):
+                await asyncio.sleep(0.02)
     finally:
         for path in (lease, *copies):
             files.remove(path)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import mmap
 import os
 import subprocess
 import time
@@ -48,14 +49,14 @@ class Writer:
         until(lambda: self.size() > size)
 
     @contextmanager
-    def held(self, *, space: bool, user: str = "") -> Iterator[Callable[[], str]]:
+    def held(self, *, space: bool, user: str = "", company: str = "alone") -> Iterator[Callable[[], str]]:
         """Run the script, and stop it as a lost connection does; yields a reader of its next line."""
         programs = {"systemctl": "exit 3", "df": f"printf 'header\\ndisk 1000000 0 {900000 if space else 200000}\\n'"}
         for name, text in programs.items():
             (self.folder / name).write_text(f"#!/bin/sh\n{text}\n")
             (self.folder / name).chmod(0o755)
         place = "/sys/fs/cgroup" if self.version == "v2" else "/sys/fs/cgroup/freezer"
-        script = ["sh", "-c", SCRIPT, "hold", self.folder / "lease", user or self.uid, self.folder / "data"]
+        script = ["sh", "-c", SCRIPT, "hold", self.folder / "lease", company, user or self.uid, self.folder / "data"]
         command = ["unshare", "--mount", "sh", "-c", MACHINE, self.groups, self.folder, place, *script]
         environ = os.environ | {"PATH": f"{self.folder}:{os.environ['PATH']}"}
         with subprocess.Popen(list(map(str, command)), stdout=subprocess.PIPE, text=True, env=environ) as process:
@@ -107,6 +108,56 @@ def test_with_space_the_user_runs_again_while_a_copy_is_read(writer: Writer) -> 
         (writer.folder / "lease").unlink()
         assert (line(), line()) == ("released", "")
     assert not (writer.folder / ".data.copy").exists()
+
+
+def contents(folder: Path) -> dict[str, object]:
+    def content(path: Path) -> object:
+        return path.readlink() if path.is_symlink() else path.is_file() and (path.read_bytes(), path.stat().st_nlink)
+
+    entries = ((path, path.lstat()) for path in (folder, *folder.rglob("*")))
+    return {str(path.relative_to(folder)): (it.st_mode, it.st_mtime_ns, content(path)) for path, it in entries}
+
+
+def change_everything(data: Path, mapped: mmap.mmap) -> None:
+    """In ways that leave sizes and times as they were, where that is possible."""
+    mapped[:1] = b"!"
+    (data / "rewritten").write_text("REWRITTEN")
+    os.utime(data / "rewritten", (0, 0))
+    for old, new in (("blue", "swap"), ("green", "blue"), ("swap", "green")):
+        (data / old).rename(data / new)
+    (data / "-odd \n name").unlink()
+    (data / "folder/file").unlink()
+    (data / "folder").rmdir()
+    (data / "folder").symlink_to("blue")
+    (data / "private").chmod(0o600)
+    (data / "twin").hardlink_to(data / "linked")
+    (data / "empty").mkdir()
+
+
+def test_an_early_copy_is_completed_while_other_machines_stand_still_too(writer: Writer) -> None:
+    data, copy = writer.folder / "data", writer.folder / ".data.copy"
+    if subprocess.check_output(["stat", "-fc", "%T", data], text=True).strip() not in ("ext2/ext3", "xfs", "btrfs"):
+        pytest.skip("not applicable: the temporary folder's file system gets no early copy")
+    names = ("same", "mapped", "rewritten", "-odd \n name", "private", "linked", "folder/file", "blue/a", "green/a")
+    for number, name in enumerate(names):
+        (data / name).parent.mkdir(exist_ok=True)
+        (data / name).write_text(f"content {number}")
+        os.utime(data / name, (0, 0))
+    with (data / "mapped").open("r+b") as file, mmap.mmap(file.fileno(), 0) as mapped:
+        mapped[:1] = b"?"
+        # Only older files count as settled.
+        time.sleep(3)
+        with writer.held(space=True, company="together") as line:
+            assert (line(), writer.is_frozen()) == ("ready", False)
+            copied_early = (copy / "same").stat().st_ctime_ns
+            change_everything(data, mapped)
+            (writer.folder / "lease").unlink()
+            assert (line(), writer.is_frozen()) == ("held", True)
+            assert contents(copy) == contents(data)
+            assert (copy / "same").stat().st_ctime_ns == copied_early
+            (writer.folder / "lease").unlink()
+            assert (line(), writer.is_frozen()) == ("copied", False)
+    assert list(writer.folder.glob(".data*")) == []
 
 
 def test_without_space_the_user_is_frozen_until_the_connection_ends(writer: Writer) -> None:

@@ -8,6 +8,7 @@ import shlex
 from collections.abc import AsyncIterator, Collection, Sequence
 from contextlib import asynccontextmanager
 
+from core.cluster.volumes.placement import replica_of
 from core.engine.step import Report
 from core.environment.backups.volume_index import Volume
 from core.environment.context import EnvironmentContext
@@ -26,8 +27,14 @@ _STOPPED = "stopped-for-restore"
 """Key in the store: the names of a Docker host's containers that a restore has to start again."""
 
 
-async def consumers_of(context: EnvironmentContext, volumes: Sequence[Volume]) -> dict[Volume, frozenset[str]]:
-    """For each volume, the uids of the pods or the ids of the containers that may write to it now."""
+async def consumers_of(
+    context: EnvironmentContext, volumes: Sequence[Volume], *, with_sets: bool = False
+) -> dict[Volume, frozenset[str]]:
+    """For each volume, the uids of the pods or the ids of the containers that may write to it now.
+
+    `with_sets` adds, for a claim, the uids of the StatefulSets and custom resources that control these pods: a
+    replica that was saved later than its primary could not follow that after a restore.
+    """
     consumers, pods = {}, dict[str, Sequence[Object]]()
     for volume in volumes:
         if volume.on_docker_host:
@@ -39,7 +46,9 @@ async def consumers_of(context: EnvironmentContext, volumes: Sequence[Volume]) -
             api = await context.api(volume.component)()
             pod_list = await api.get(paths.pods(), [("fieldSelector", f"spec.nodeName={volume.machine}")])
             pods[volume.machine] = (pod_list or {}).get("items", [])
-        consumers[volume] = frozenset(pod["metadata"]["uid"] for pod in pods[volume.machine] if _writes_to(pod, volume))
+        writers = [pod["metadata"] for pod in pods[volume.machine] if _writes_to(pod, volume)]
+        sets = filter(None, map(replica_of, writers)) if with_sets and volume.kind == "claim" else ()
+        consumers[volume] = frozenset((*(writer["uid"] for writer in writers), *sets))
     return consumers
 
 

@@ -1,11 +1,12 @@
 #!/bin/sh
-# Holds directories still while they are read: LEASE "USER…" DIRECTORY…
+# Holds directories still while they are read: LEASE alone|together "USER…" DIRECTORY…
 # A user is a pod's uid or a container's id. Its control group is frozen, which also holds the containers that a kubelet
 # starts in it meanwhile (kernel.org, admin-guide/cgroup-v2, "cgroup.freeze"; admin-guide/cgroup-v1/freezer-subsystem).
 # Prints "copied" if the users run again and .NAME.copy beside each directory is to be read, else "frozen". Ends when the
 # lease is removed, or was not touched for a minute; prints "released" only if everything stood still until then.
-lease=$1 users=$2
-shift 2
+# "together" with other machines, it first prints "ready" and then "held", and goes on each time the lease is removed.
+lease=$1 company=$2 users=$3
+shift 3
 if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
     root=/sys/fs/cgroup switch=cgroup.freeze on=1 off=0 state=cgroup.events still="frozen 1"
 else
@@ -23,7 +24,7 @@ thaw() {
 
 copy_of() { echo "${1%/*}/.${1##*/}.copy"; }
 
-remove_copies() { for directory; do rm -rf "$(copy_of "$directory")"; done; }
+remove_copies() { for directory; do rm -rf "$(copy_of "$directory")" "$(copy_of "$directory")-lists"; done; }
 
 # Whether a group is frozen within half a second.
 is_frozen() {
@@ -54,7 +55,42 @@ has_room() {
     done
 }
 
-copy() { for directory; do cp -aT --reflink=auto "$directory/" "$(copy_of "$directory")" 2>/dev/null || return 1; done; }
+copy() { for directory; do cp -auT --reflink=auto "$directory/" "$(copy_of "$directory")" 2>/dev/null || return 1; done; }
+
+list_files() { find "$1/" -xdev -type f -links 1 ! -newerct "@$2" -printf '%i %C@ %s %T@ %P\0'; }
+
+# Copies while the users run, so that they wait only for the files that change. After a sync, these file systems give a
+# file a new ctime at every write, also through a mapping (Linux, `page_mkwrite`); times may be two seconds coarse.
+copy_early() {
+    case $(stat -fc %T "$1/") in ext2/ext3 | xfs | btrfs) ;; *) return ;; esac
+    lists=$(copy_of "$1")-lists settled=$(($(date +%s) - 2))
+    sync -f "$1/" && mkdir -m 700 "$lists" || return
+    list_files "$1" "$settled" >"$lists/before"
+    copy "$1"
+} 2>/dev/null
+
+# Leaves in an early copy only whole files whose originals are as before; `copy` adds the rest.
+drop_changed() (
+    export LC_ALL=C
+    early=$(copy_of "$1") && cd "$early-lists" && list_files "$1" "$(date +%s)" >now &&
+        sort -z -T . -o both before now && uniq -zd both same && cut -z -d ' ' -f 3- same >kept &&
+        find "$early" ! -type d -printf '%s %T@ %P\0' >copied &&
+        sort -z -T . -o all copied kept kept && uniq -zu all other && cut -z -d ' ' -f 3- other >dropped &&
+        cd "$early" && xargs -0r rm -f -- <"$early-lists/dropped" && find . -mindepth 1 -type d -empty -delete
+) 2>/dev/null
+
+complete_copies() {
+    for directory; do drop_changed "$directory" || remove_copies "$directory"; done
+    copy "$@"
+}
+
+# Prints a word, and waits until the lease is removed.
+report() {
+    touch "$lease"
+    echo "$1"
+    while [ -n "$(find "$lease" -mmin -1 2>/dev/null)" ]; do sleep 0.1; done
+    [ ! -e "$lease" ] || fail "the backup made no progress for a minute, so the volume's users run again"
+}
 
 exec 9>"$lease.lock"
 flock -w 90 9 || fail "another backup reads volumes on this machine"
@@ -62,6 +98,8 @@ trap 'trap "" HUP INT PIPE TERM; thaw; remove_copies "$@"; rm -f "$lease"' EXIT
 trap 'exit 1' HUP INT PIPE TERM
 remove_copies "$@"
 has_room "$@" && room=yes || room=
+[ -z "$room" ] || for each; do copy_early "$each"; done
+[ "$company" = alone ] || report ready
 
 # On a Docker host, this service would restart a frozen container in a new control group.
 if systemctl is-active --quiet gondolier-liveness.service 2>/dev/null; then
@@ -76,17 +114,14 @@ for user in $users; do
 done
 for group in $groups; do freeze "$group"; done
 
-if [ -n "$room" ] && copy "$@"; then
+[ -n "$room" ] && complete_copies "$@" && result=copied || result=frozen
+[ "$company" = alone ] || report held
+if [ "$result" = copied ]; then
     require_frozen "a user of the volume ran while it was copied"
     thaw
-    result=copied
 else
     remove_copies "$@"
-    result=frozen
 fi
-touch "$lease"
-echo "$result"
-while [ -n "$(find "$lease" -mmin -1 2>/dev/null)" ]; do sleep 0.1; done
-[ ! -e "$lease" ] || fail "the backup made no progress for a minute, so the volume's users run again"
+report "$result"
 require_frozen "a user of the volume ran while it was read"
 echo released

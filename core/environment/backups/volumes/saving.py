@@ -14,7 +14,7 @@ from core.engine.step import Report
 from core.environment.backups.exporting import large_member
 from core.environment.backups.volume_index import VOLUMES, Volume
 from core.environment.backups.volumes.consumers import consumers_of
-from core.environment.backups.volumes.freezing import freeze_consumers, group_by_consumers
+from core.environment.backups.volumes.freezing import Share, freeze_consumers, group_by_consumers
 from core.environment.context import EnvironmentContext
 from core.machines.directory_trees import read_tree
 from core.machines.ssh.connection import Connection
@@ -27,28 +27,39 @@ async def save_volumes(
     context: EnvironmentContext, volumes: Sequence[Volume], archive: ZipFile, report: Report
 ) -> None:
     """Add the volumes to a backup, one group after another. Raises `Trouble` if one cannot be read consistently."""
-    for group in group_by_consumers(await consumers_of(context, volumes)):
+    for group in group_by_consumers(await consumers_of(context, volumes, with_sets=True)):
         await _save_group(context, group, archive, report)
     if volumes:
         archive.writestr(VOLUMES, json.dumps([asdict(volume) for volume in volumes], indent=2))
 
 
 async def _save_group(context: EnvironmentContext, group: Sequence[Volume], archive: ZipFile, report: Report) -> None:
-    async def consumers() -> frozenset[str]:
-        return frozenset[str]().union(*(await consumers_of(context, group)).values())
+    async def require_no_new_consumer(volumes: Sequence[Volume]) -> None:
+        for volume, consumers in (await consumers_of(context, volumes)).items():
+            if consumers - shares[volume.machine].consumers:
+                raise Trouble(f"{volume.title} got a new consumer while it was read", fix="try again")
 
-    async def require_no_new_consumer() -> None:
-        if await consumers() - frozen:
-            raise Trouble(f"{group[0].title} got a new consumer while it was read", fix="try again")
-
-    connection, frozen = await context.connections.get(group[0].machine), await consumers()
-    async with freeze_consumers(connection, frozen, group) as copied:
-        await require_no_new_consumer()
+    shares = await _shares(context, group)
+    async with freeze_consumers(list(shares.values())) as copied:
+        await require_no_new_consumer(group)
         for volume in group:
-            report(f"reading {volume.title} on {volume.machine}" + (f"; {_FROZEN}" if frozen and not copied else ""))
-            await _save(connection, volume.beside("copy") if copied else volume.directory, archive, volume.member)
-        if not copied:
-            await require_no_new_consumer()
+            share, has_copy = shares[volume.machine], volume in copied
+            remark = f"; {_FROZEN}" if share.consumers and not has_copy else ""
+            report(f"reading {volume.title} on {volume.machine}{remark}")
+            await _save(
+                share.connection, volume.beside("copy") if has_copy else volume.directory, archive, volume.member
+            )
+        await require_no_new_consumer([volume for volume in group if volume not in copied])
+
+
+async def _shares(context: EnvironmentContext, group: Sequence[Volume]) -> dict[str, Share]:
+    """By machine."""
+    consumers, shares = await consumers_of(context, group), {}
+    for machine in dict.fromkeys(volume.machine for volume in group):
+        volumes = [volume for volume in group if volume.machine == machine]
+        users = frozenset(consumer for volume in volumes for consumer in consumers[volume])
+        shares[machine] = Share(await context.connections.get(machine), users, volumes)
+    return shares
 
 
 async def _save(connection: Connection, directory: str, archive: ZipFile, name: str) -> None:
