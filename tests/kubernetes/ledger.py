@@ -45,6 +45,10 @@ class Ledger:
         acknowledged = set(self.acknowledged)
         return acknowledged - set(map(int, self.ask("select number from ledger").split()))
 
+    def longest_pause(self) -> float:
+        """The most seconds between two acknowledged rows."""
+        return max(later - earlier for earlier, later in itertools.pairwise(self.answered))
+
     def _write(self) -> None:
         for number in itertools.count():
             try:

@@ -38,6 +38,7 @@ USUAL_WORDS = {
     "guides/names-and-routes": "service discovery, ingress",
     "guides/opentofu-and-ansible": "Terraform, Ansible",
     "guides/operating-system": "OS, patch, reboot",
+    "guides/operators": "operator, CRD",
     "guides/own-images": "Dockerfile, registry",
     "guides/pod-networks": "CNI",
     "guides/restore": "restore, disaster recovery",

@@ -192,6 +192,11 @@ def _pebble() -> Component:
     return Component("pebble", programs, inlining=False)
 
 
+def _cloudnative_pg() -> Component:
+    programs = {"manager": f"{GITHUB}/cloudnative-pg/cloudnative-pg/cmd/manager"}
+    return Component("cloudnative-pg", programs, inlining=False)
+
+
 def _of_other_minors() -> tuple[Component, ...]:
     """What the rows of other minors have in another version than the tests' own: the name ends with the minor."""
     kubernetes = (replace(_kubernetes(), name=f"kubernetes-{minor}") for minor in OTHER_MINORS)
@@ -217,6 +222,7 @@ COMPONENTS: dict[str, Component] = {
         _lego(),
         _restic(),
         _pebble(),
+        _cloudnative_pg(),
         # One module, so that Kubernetes' libraries are compiled once for both.
         Component(
             "metrics-server",
