@@ -15,6 +15,9 @@ KUSTOMIZATION = Kind("Kustomization", "kustomizations", "kustomize.toolkit.fluxc
 HELM_RELEASE = Kind("HelmRelease", "helmreleases", "helm.toolkit.fluxcd.io/v2", short=("hr",))
 APPLICATION = Kind("Application", "applications", "argoproj.io/v1alpha1", short=("app",))
 
+NEXT_DEPLOYMENT = "will revert this with its next deployment"
+RESTORED_LATER = "will restore the declared fields once its declaration changes"
+
 
 def declared_managers(target: Target) -> Sequence[Manager]:
     """What manages an object, the nearest first: its controller alone, otherwise what declared it.
@@ -24,8 +27,12 @@ def declared_managers(target: Target) -> Sequence[Manager]:
     owner = next((owner for owner in row_field(target, "metadata.owner_references") or () if owner.controller), None)
     if owner is not None:
         return (Manager(f"{owner.kind} {owner.name}"),)
-    gitops_managers = [*_flux(target), *_argo(target)]
-    return gitops_managers or [*_helm(target), *_gondolier(target)]
+    return gitops_managers(target) or [*_helm(target), *_gondolier(target)]
+
+
+def gitops_managers(target: Target) -> Sequence[Manager]:
+    """The objects of Flux and Argo CD that an object's labels and annotations name."""
+    return [*_flux(target), *_argo(target)]
 
 
 def _flux(target: Target) -> Iterator[Manager]:
@@ -63,9 +70,11 @@ def _helm(target: Target) -> Iterator[Manager]:
 
 
 def _gondolier(target: Target) -> Iterator[Manager]:
-    if (row_field(target, "metadata.labels") or {}).get("app.kubernetes.io/managed-by") == "gondolier":
-        environment = target.cluster.environment
-        yield Manager("Gondolier", "will revert this with its next deployment", f"the document of {environment}")
+    """A manifest's object is applied again only if it is missing or its declaration has changed."""
+    labels = row_field(target, "metadata.labels") or {}
+    if labels.get("app.kubernetes.io/managed-by") == "gondolier":
+        effect = RESTORED_LATER if "gondolier.io/manifest" in labels else NEXT_DEPLOYMENT
+        yield Manager("Gondolier", effect, f"the document of {target.cluster.environment}")
 
 
 def require_owner(target: Target) -> str | None:

@@ -13,6 +13,7 @@ from core.environment.plan.pull_secret import pull_secret_step
 from core.environment.steps.releases import raw_object_steps
 from core.kube.client.api import Object
 from core.model.phases import Phase
+from core.workloads.gitops import applier_of
 from core.workloads.manifests.foreign_objects import reasons_to_keep
 from core.workloads.manifests.live import find_live, remove
 from core.workloads.object_reference import ObjectRef
@@ -80,8 +81,8 @@ def _namespace_removal(context: EnvironmentContext, existing: ExistingCluster) -
     name, tenant = context.name, existing.tenant
     namespace = ObjectRef("v1", "Namespace", SOLE_TENANT.namespace, tenant.namespace)
 
-    def is_owned(_: ObjectRef, live: Object) -> bool:
-        return tenant.owns(labels_of(live))
+    def is_owned(reference: ObjectRef, live: Object) -> bool:
+        return tenant.owns(labels_of(live)) and not applier_of(reference, live)
 
     async def removable() -> list[ObjectRef]:
         cluster = await existing.api()

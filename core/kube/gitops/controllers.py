@@ -24,13 +24,16 @@ async def set_suspension(cluster: Cluster, target: Target, suspend: bool | None 
     """Suspend an object or resume it, by default the opposite of now; returns whether it is suspended now.
 
     Raises:
-        Refusal: an Application is not synced automatically, or Argo CD is too old.
+        Refusal: the kind cannot be suspended, an Application is not synced automatically, or Argo CD is too old.
     """
     manifest = await read_object(cluster, target)
     if target.kind.kind == "Application":
         return await _set_automation(cluster, target, manifest, suspend)
     suspended = not (manifest.get("spec") or {}).get("suspend", False) if suspend is None else suspend
-    await cluster.patch(path_of(target), {"spec": {"suspend": suspended}}, uid=target.uid)
+    answer = await cluster.patch(path_of(target), {"spec": {"suspend": suspended}}, uid=target.uid)
+    # A server drops fields that its definition of the kind does not have, such as that of an ExternalArtifact.
+    if suspended and not (answer.get("spec") or {}).get("suspend"):
+        raise Refusal(f"objects of the kind {target.kind.kind} cannot be suspended", where=str(target))
     return suspended
 
 

@@ -30,6 +30,8 @@ _FEW_NAMESPACES = 3
 _ARGO_FINALIZER = "resources-finalizer.argocd.argoproj.io"
 """With it, deleting an Application deletes its objects (argoproj/argo-cd, docs/user-guide/app_deletion.md)."""
 
+_NOT_PRUNED = {"prune": "disabled", "reconcile": "disabled", "ssa": "ignore"}
+
 
 class Inventory:
     """The objects of a cluster, as metadata; each list is read once."""
@@ -181,13 +183,26 @@ async def _of_kustomization(inventory: Inventory, kustomization: Target) -> Sequ
     spec = manifest.get("spec", {})
     policy = spec.get("deletionPolicy") or "MirrorPrune"
     cascades = spec.get("prune") if policy == "MirrorPrune" else policy != "Orphan"
-    return await inventory.declared(applied_objects(manifest)) if cascades and not spec.get("suspend") else ()
+    applied = await inventory.declared(applied_objects(manifest)) if cascades and not spec.get("suspend") else ()
+    live = await asyncio.gather(*map(inventory.manifest, applied))
+    return [target for target, body in zip(applied, live, strict=True) if not _is_spared(kustomization, body)]
+
+
+def _is_spared(kustomization: Target, live: Object) -> bool:
+    """Flux prunes nothing that is marked so, or that another Kustomization has now (`deleteObjects`)."""
+    group, metadata = kustomization.kind.group, live.get("metadata", {})
+    marks = (metadata.get("labels") or {}) | (metadata.get("annotations") or {})
+    owner = {"name": kustomization.name, "namespace": kustomization.namespace}
+    return any(marks.get(f"{group}/{key}", value) != value for key, value in owner.items()) or any(
+        marks.get(f"{group}/{key}", "").lower() == value for key, value in _NOT_PRUNED.items()
+    )
 
 
 async def _of_helm_release(inventory: Inventory, declared: Target) -> Sequence[Target]:
-    """Flux uninstalls the release of a HelmRelease that is deleted."""
-    status = (await inventory.manifest(declared)).get("status", {})
-    if not status.get("history"):
+    """Flux uninstalls the release of a HelmRelease that is deleted, unless that is suspended (`reconcileDelete`)."""
+    manifest = await inventory.manifest(declared)
+    status = manifest.get("status", {})
+    if not status.get("history") or manifest.get("spec", {}).get("suspend"):
         return ()
     release = inventory.target(
         RELEASE, status["history"][0]["name"], status.get("storageNamespace") or declared.namespace

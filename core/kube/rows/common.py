@@ -47,6 +47,9 @@ PUBLISH = "gondolier.io/publish"
 IPV6 = "gondolier.io/ipv6"
 """The annotation of a service with those of its published ports that gateways serve over IPv6 too."""
 
+TRACKING = "argocd.argoproj.io/tracking-id"
+"""The annotation with the Application of Argo CD that applies an object."""
+
 
 class Annotations(Part, frozen=True):
     """The used annotations of an object, None if missing.
@@ -60,7 +63,7 @@ class Annotations(Part, frozen=True):
     mirror: str | None = msgspec.field(default=None, name="kubernetes.io/config.mirror")
     release: str | None = msgspec.field(default=None, name="meta.helm.sh/release-name")
     release_namespace: str | None = msgspec.field(default=None, name="meta.helm.sh/release-namespace")
-    tracking: str | None = msgspec.field(default=None, name="argocd.argoproj.io/tracking-id")
+    tracking: str | None = msgspec.field(default=None, name=TRACKING)
 
 
 class Metadata(Part, frozen=True):

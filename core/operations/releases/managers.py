@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Sequence
 from dataclasses import replace
 
-from core.actions.managers import APPLICATION, HELM_RELEASE, declared_managers
+from core.actions.managers import APPLICATION, HELM_RELEASE, NEXT_DEPLOYMENT, RESTORED_LATER, declared_managers
 from core.api.live.releases import RELEASE, Manager
 from core.api.objects import Target
 from core.kube.client import paths
@@ -65,7 +65,8 @@ def _effect(manager: Manager, action: str) -> str:
         return _KEPT
     if action in ("delete", "uninstall"):
         is_release = manager.target is not None and manager.target.kind == RELEASE
-        return _RECREATED if is_release else manager.effect.replace("revert this", "create it again")
+        effect = NEXT_DEPLOYMENT if manager.effect == RESTORED_LATER else manager.effect
+        return _RECREATED if is_release else effect.replace("revert this", "create it again")
     return manager.effect
 
 

@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from core.kube.client.api import Object
 from core.model.schema.providers.kubeconfig import Kubeconfig
 from core.support.errors import Refusal
+from core.workloads.gitops import FLUX_LABELS, applier_of, letting_go
 from core.workloads.manifests.handover import DeclaredOwner
 from core.workloads.object_reference import ObjectRef
 from core.workloads.pods.context import WorkloadContext
@@ -23,7 +24,7 @@ _RELEASE = "meta.helm.sh/release"
 Source: helm/helm, pkg/action/validate.go, `checkOwnership`.
 """
 
-_MARKS = (ID, MANIFEST, ENVIRONMENT, APPLICATION, SCOPE)
+_MARKS = (ID, MANIFEST, ENVIRONMENT, APPLICATION, SCOPE, *FLUX_LABELS)
 _MAX_LISTED = 3
 
 
@@ -37,17 +38,35 @@ def kubectl_for(context: WorkloadContext) -> str:
 
 
 def to_component(context: WorkloadContext, objects: Live, owner: DeclaredOwner) -> str:
-    """The command that gives objects to a manifest or a pod, so that no upgrade of their release deletes them."""
+    """The command that gives objects to a manifest or a pod, so that their former owner does not delete them."""
     of_helm = {name: live for name, live in objects.items() if _release_of(live)}
     keep = _commands(context, "annotate", of_helm, ["helm.sh/resource-policy=keep"])
-    return " && ".join([*keep, *_commands(context, "label", objects, _relabelled(objects, owner.labels))])
+    label = _commands(context, "label", objects, _relabelled(objects, owner.labels))
+    return " && ".join([*keep, *_taken_from_appliers(context, objects), *label])
 
 
 def to_release(context: WorkloadContext, objects: Live, release: ObjectRef) -> str:
     """The command that marks objects so that a release adopts them."""
     marks = [f"{_RELEASE}-name={release.name}", f"{_RELEASE}-namespace={release.namespace}"]
     label = _commands(context, "label", objects, _relabelled(objects, {MANAGED_BY: "Helm"}))
-    return " && ".join([*_commands(context, "annotate", objects, marks), *label])
+    return " && ".join(
+        [*_taken_from_appliers(context, objects), *_commands(context, "annotate", objects, marks), *label]
+    )
+
+
+def without_flux_labels(context: WorkloadContext, objects: Live) -> list[str]:
+    """The commands that remove Flux's labels, which no upgrade of another manager would."""
+    present = {key for live in objects.values() for key in labels_of(live)}
+    return list(_commands(context, "label", objects, [f"{key}-" for key in FLUX_LABELS if key in present]))
+
+
+def _taken_from_appliers(context: WorkloadContext, objects: Live) -> Iterator[str]:
+    """The commands without which Flux or Argo CD would delete these objects when they leave its source."""
+    changes = {name: tuple(letting_go(name, live)) for name, live in objects.items()}
+    for words in dict.fromkeys(filter(None, changes.values())):
+        yield from _commands(
+            context, "annotate", {name: objects[name] for name in changes if changes[name] == words}, words
+        )
 
 
 def offer(new_owner: str, command: str) -> str:
@@ -60,17 +79,19 @@ def taken_names_error(context: WorkloadContext, objects: Live, owner: DeclaredOw
     first, *others = objects
     more = f" and {len(objects) - _MAX_LISTED} more" if len(objects) > _MAX_LISTED else ""
     listing = f"; the same holds for {', '.join(map(str, others[: _MAX_LISTED - 1]))}{more}" if others else ""
-    what = f"{first} already exists and {_origin(context, objects[first], owner)}{listing}"
+    what = f"{first} already exists and {_origin(context, first, objects[first], owner)}{listing}"
     return Refusal(what, where=where, fix=_ways_out(context, objects, owner))
 
 
-def _origin(context: WorkloadContext, live: Object, owner: DeclaredOwner) -> str:
+def _origin(context: WorkloadContext, name: ObjectRef, live: Object, owner: DeclaredOwner) -> str:
     if context.tenant.owns(labels := labels_of(live)):
         return f"belongs to {labels.get(ID, 'another component')}"
     if environment := environment_of(labels):
         is_namesake = environment == context.declaration.environment
         return f"belongs to {'another ' if is_namesake else ''}environment {environment}"
     origin = f"was not created by Gondolier for {owner.component}"
+    if applier := applier_of(name, live):
+        return f"{origin}, but by {applier}"
     return f"{origin}, but by Helm release {release}" if (release := _release_of(live)) else origin
 
 

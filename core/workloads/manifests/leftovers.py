@@ -7,18 +7,24 @@ from collections.abc import Collection, Mapping
 from core.engine.step import Change, Loss, Report
 from core.kube.client.api import Object
 from core.kube.rows import DIGEST
+from core.workloads.gitops import applier_of
 from core.workloads.manifests.commands import offer, to_release
 from core.workloads.manifests.foreign_objects import CASCADING_KINDS, reasons_to_keep
 from core.workloads.manifests.handover import DeclaredOwners
 from core.workloads.manifests.in_use import USED_KINDS, find_users, wait_for_rollouts
-from core.workloads.manifests.live import RemovalCheck, remove
-from core.workloads.manifests.losses import STORAGE_KINDS, deletion_losses
+from core.workloads.manifests.live import RemovalCheck, remove, wait_for_deletions
+from core.workloads.manifests.losses import STORAGE_KINDS, custom_dependents, deletion_losses, pruning_advice
 from core.workloads.object_reference import ObjectRef
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import labels_of
+from core.workloads.tenant import ENVIRONMENT, ID, MANAGED_BY, MANIFEST
 
 _DELETED_LAST = ("PersistentVolume", "PersistentVolumeClaim")
 """Kinds whose deletion waits for their users (kubernetes.io: "Storage Object in Use Protection"), the last first."""
+
+_UNMARKED = {
+    "metadata": {"labels": dict.fromkeys((ID, MANAGED_BY, MANIFEST, ENVIRONMENT)), "annotations": {DIGEST: None}}
+}
 
 
 class Leftovers:
@@ -44,7 +50,9 @@ class Leftovers:
             for name, live_object in live.items()
             if (new_owner := declared_owners.of(name, live_object))
         }
-        self._undeclared = {name: live_object for name, live_object in live.items() if name not in self._transfers}
+        others = {name: live_object for name, live_object in live.items() if name not in self._transfers}
+        self._appliers = {name: applier for name in others if (applier := applier_of(name, live[name]))}
+        self._undeclared = {name: live_object for name, live_object in others.items() if name not in self._appliers}
 
     async def changes(self, *, with_others: bool = False) -> list[Change]:
         """The deletions, and the transfers to pods; a manifest reports the objects that it adopts itself.
@@ -57,13 +65,15 @@ class Leftovers:
             for name, new_owner in self._transfers.items()
             if not new_owner.is_manifest
         ]
+        changes += [Change("update", f"{name}, which now belongs to {owner}") for name, owner in self._appliers.items()]
         in_use = await self.in_use()
         changes += [Change("delete", str(name)) for name in await self._deleted() if name not in in_use]
         due = (name for name in in_use if changes or with_others or _has_digest(self._live[name]))
         return [*changes, *(Change("delete", f"{name}, once no pod uses it") for name in due)]
 
     async def advice(self) -> list[str]:
-        return list((await self._reasons_to_keep()).values())
+        pruned = await pruning_advice(self._context, self._undeclared)
+        return [*(await self._reasons_to_keep()).values(), *pruned]
 
     async def losses(self) -> list[Loss]:
         deleted = await self._deleted()
@@ -92,9 +102,17 @@ class Leftovers:
         for name, new_owner in self._transfers.items():
             await self._declared_owners.hand_over(cluster, name, self._live[name], new_owner)
             report(f"{name} now belongs to {new_owner.component}")
+        for name, applier in self._appliers.items():
+            await cluster.patch(await cluster.path_of(name.stub()), _UNMARKED, uid=self._live[name]["metadata"]["uid"])
+            report(f"{name} now belongs to {applier}")
         later = (*CASCADING_KINDS, *_DELETED_LAST, *USED_KINDS)
         users = [name for name in self._undeclared if name.built_in not in later]
-        await remove(cluster, self._is_being_removed, users, report)
+        # Their finalizers need their operators, which may be among the rest, whatever the order of the components.
+        custom = [name for name in users if not name.built_in]
+        dependents = await custom_dependents(self._context, custom)
+        await remove(cluster, self._is_being_removed, custom, report)
+        await wait_for_deletions(cluster, dependents)
+        await remove(cluster, self._is_being_removed, [name for name in users if name.built_in], report)
 
     async def prune_rest(self, report: Report) -> Collection[ObjectRef]:
         """Delete the objects that pods depend on, then each namespace or definition with no foreign objects left.
@@ -146,6 +164,7 @@ class Leftovers:
             applied
             and self._context.tenant.owns_by_manifest(labels_of(live))
             and not self._declared_owners.of(name, live)
+            and not applier_of(name, live)
         )
 
 

@@ -67,10 +67,17 @@ async def remove(cluster: Cluster, is_being_removed: RemovalCheck, names: Iterab
 
 async def _delete(cluster: Cluster, name: ObjectRef, uid: str) -> None:
     await cluster.delete(await cluster.path_of(name.stub()), uid=uid)
-    await wait_until_gone(cluster, name, uid)
+    await _wait_until_gone(cluster, name, uid)
 
 
-async def wait_until_gone(cluster: Cluster, name: ObjectRef, uid: str) -> None:
+async def wait_for_deletions(cluster: Cluster, names: Iterable[ObjectRef]) -> None:
+    """Wait for those of these objects that are being deleted."""
+    for name, live in (await find_live(cluster, names)).items():
+        if live["metadata"].get("deletionTimestamp"):
+            await _wait_until_gone(cluster, name, live["metadata"]["uid"])
+
+
+async def _wait_until_gone(cluster: Cluster, name: ObjectRef, uid: str) -> None:
     """Wait for the end of a deletion. Raises `Transient` after 120 seconds."""
     path = await cluster.path_of(name.stub())
     try:

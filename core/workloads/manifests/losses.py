@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from core.api.objects import ClusterRef, Target
 from core.engine.step import Loss
 from core.kube.client import paths
 from core.kube.client.api import Object
-from core.kube.operations.dependents import Inventory, owners_of, with_dependents
+from core.kube.operations.dependents import Inventory, contents, owners_of, with_dependents
+from core.support.spelling import counted
 from core.workloads.manifests.commands import offer, to_component
 from core.workloads.manifests.handover import DeclaredOwners
 from core.workloads.manifests.owner_references import OwnerResolver
@@ -63,17 +64,76 @@ def _direct_loss(cluster: str, name: ObjectRef, live: Object, reason: str) -> It
 
 
 async def _owned_objects(context: WorkloadContext, deleted: Mapping[ObjectRef, Object]) -> list[Loss]:
-    """What the garbage collector deletes with these objects, and no deployment brings back."""
-    inventory = Inventory(await context.cluster(), ClusterRef(context.declaration.environment, context.cluster_name))
+    """What the garbage collector, Flux or Argo CD deletes with these objects, and no deployment brings back."""
+    inventory = await _inventory(context)
     owners = await inventory.declared(name.stub() for name in deleted)
     dependents = [target for target in await with_dependents(inventory, owners) if target not in owners]
-    return [loss for target in dependents for loss in _dependent_loss(context.name, target)]
+    pruned = [
+        loss
+        for source, applied in (await _applied_by(inventory, owners)).items()
+        for target in await with_dependents(inventory, applied)
+        for loss in _pruned_loss(context.name, source, target)
+    ]
+    return [*pruned, *(loss for target in dependents for loss in _dependent_loss(context.name, target))]
+
+
+async def pruning_advice(context: WorkloadContext, deleted: Collection[ObjectRef]) -> list[str]:
+    """What Flux or Argo CD deletes with those of these objects that are its own."""
+    if not (custom := [name.stub() for name in deleted if not name.built_in]):
+        return []
+    inventory = await _inventory(context)
+    return [
+        f"{source} is deleted with the {counted(len(applied), 'object')} that it has applied"
+        for source, applied in (await _applied_by(inventory, await inventory.declared(custom))).items()
+    ]
+
+
+async def custom_dependents(context: WorkloadContext, deleted: Collection[ObjectRef]) -> list[ObjectRef]:
+    """The custom resources that Flux or Argo CD deletes with these objects; Flux does not wait for them."""
+    if not deleted:
+        return []
+    inventory = await _inventory(context)
+    applied = await _applied_by(inventory, await inventory.declared(name.stub() for name in deleted))
+    return [
+        ObjectRef(target.kind.version, target.kind.kind, target.namespace, target.name)
+        for targets in applied.values()
+        for target in targets
+        if target.uid and not target.kind.built_in
+    ]
+
+
+async def _inventory(context: WorkloadContext) -> Inventory:
+    return Inventory(await context.cluster(), ClusterRef(context.declaration.environment, context.cluster_name))
+
+
+async def _applied_by(inventory: Inventory, deleted: Sequence[Target]) -> dict[Target, Sequence[Target]]:
+    """The objects of Flux and Argo CD among these that take others with them, each with those."""
+    by_source = {target: await contents(inventory, target) for target in deleted if not target.kind.built_in}
+    return {source: applied for source, applied in by_source.items() if applied}
+
+
+def _pruned_loss(cluster: str, source: Target, target: Target) -> Iterator[Loss]:
+    """The source has its objects, but not their data."""
+    if not target.uid or any(owner.built_in == "Pod" for owner in owners_of(target)):
+        return
+    if target.kind.built_in == "PersistentVolumeClaim":
+        yield claim_loss(cluster, target.namespace, target.name, f"it goes with {source}")
+    elif (target.kind.group, target.kind.kind) == _SNAPSHOT:
+        name = f"{cluster}/{target.namespace}/volumesnapshot/{target.name}"
+        yield Loss("volume", name, f"{target} is deleted: it goes with {source}")
 
 
 def _dependent_loss(cluster: str, dependent: Target) -> Iterator[Loss]:
-    """A controller recreates its objects, but not their data; what a pod owns is as ephemeral as the pod."""
+    """A controller recreates its objects, but not their data; what a pod owns is as ephemeral as the pod.
+
+    A Service has no data; operators share one among several owners, so that none is its controller.
+    """
     owners, kind = owners_of(dependent), dependent.kind
-    if not owners or any(owner.built_in == "Pod" for owner in owners) or kind.built_in == "PersistentVolumeClaim":
+    if (
+        not owners
+        or any(owner.built_in == "Pod" for owner in owners)
+        or kind.built_in in ("PersistentVolumeClaim", "Service")
+    ):
         return
     is_snapshot = (kind.group, kind.kind) == _SNAPSHOT
     if is_snapshot or not any(owner.controller for owner in owners):

@@ -15,6 +15,7 @@ from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.release import HelmRelease
 from core.support.errors import Refusal, Transient
 from core.workloads.admission import Webhook, awaiting_webhooks, silent_webhook
+from core.workloads.gitops import rivalries
 from core.workloads.manifests.commands import Live, taken_names_error
 from core.workloads.manifests.handover import ChartObjects, DeclaredOwners
 from core.workloads.manifests.inventory import read_inventory, write_inventory
@@ -109,7 +110,9 @@ class Manifests:
             return advice
         cluster = await self._context.cluster()
         advice += [f"{text} yet: a release before it must define it" for text in await self._unknown_kinds(cluster)]
-        return [*advice, *await self._leftovers(*await self._find_objects(cluster)).advice()]
+        live, inventory = await self._find_objects(cluster)
+        advice += rivalries({desired.name: live[desired.name] for desired in self._desired if desired.name in live})
+        return [*advice, *await self._leftovers(live, inventory).advice()]
 
     async def losses(self) -> Sequence[Loss]:
         if not self._context.exists():

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
+from functools import partial
 
 from core.engine.step import Change, Loss, Report
 from core.kube.client import paths
@@ -15,6 +16,8 @@ from core.model.schema.container import ClaimVolume
 from core.model.schema.node_groups import POOL_LABEL
 from core.model.schema.pod import KubernetesPod
 from core.support.errors import Refusal, Transient
+from core.workloads.gitops import marked_by
+from core.workloads.object_reference import ObjectRef
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import apply_owned, check_names_free, describe_object, foreign_objects_error
 from core.workloads.pods.rendering import Manifest
@@ -120,7 +123,9 @@ class ClaimRemoval:
 
     async def _claims(self) -> Sequence[AnyRow]:
         cluster, labels = await self._context.cluster(), self._context.tenant.pod_selector
-        return await cluster.list(self._context.path("v1", "persistentvolumeclaims"), AnyRow, labels=labels)
+        rows = await cluster.list(self._context.path("v1", "persistentvolumeclaims"), AnyRow, labels=labels)
+        name = partial(ObjectRef, "v1", "PersistentVolumeClaim", self._context.tenant.namespace)
+        return [row for row in rows if not marked_by(name(row.metadata.name), row.metadata)]
 
 
 def claim_loss(cluster: str, namespace: str, claim: str, reason: str) -> Loss:

@@ -13,6 +13,8 @@ from core.engine.step import Change, Report
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.rows import AnyRow, Metadata, ServiceRow
+from core.workloads.gitops import marked_by
+from core.workloads.object_reference import ObjectRef
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.jobs.schedules import RESOURCES as JOBS
 from core.workloads.pods.jobs.schedules import undeclared_jobs
@@ -41,6 +43,19 @@ class _Leftover:
     def pod(self) -> str:
         return self.metadata.labels[ID]
 
+    @property
+    def applier(self) -> str:
+        """What of Flux or Argo CD has taken it over, or ""."""
+        version = API_VERSIONS.get(self.kind) or _DELETED_AT_ONCE.get(self.kind, ("v1",))[0]
+        return marked_by(ObjectRef(version, self.kind, self.metadata.namespace, self.metadata.name), self.metadata)
+
+    @property
+    def change(self) -> Change:
+        name = f"{self.kind} {self.metadata.name}"
+        return (
+            Change("update", f"{name}, which now belongs to {self.applier}") if self.applier else Change("delete", name)
+        )
+
 
 class PodRemoval:
     """Probe and apply of the removal of pods that are no longer declared."""
@@ -51,7 +66,10 @@ class PodRemoval:
 
     async def probe(self) -> Sequence[Change]:
         leftovers = await self._leftovers() if self._context.exists() else []
-        return [Change("delete", f"{leftover.kind} {leftover.metadata.name}") for leftover in leftovers]
+        # What was taken over keeps its labels, as its source may have them too; only the pod's endpoints are forgotten.
+        return [
+            leftover.change for leftover in leftovers if not leftover.applier or self._context.recorded(leftover.pod)
+        ]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         leftovers = await self._leftovers()
@@ -59,7 +77,7 @@ class PodRemoval:
         for pod in {leftover.pod for leftover in leftovers if leftover.kind not in JOBS}:
             self._context.record(pod, [])
         # In parallel: containers that ignore SIGTERM take half a minute to end.
-        removals = (self._remove(leftover, report) for leftover in leftovers)
+        removals = (self._remove(leftover, report) for leftover in leftovers if not leftover.applier)
         results = await asyncio.gather(*removals, return_exceptions=True)
         if failed := next((result for result in results if result is not None), None):
             raise failed

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Mapping, Sequence
+from functools import partial
 from typing import Any
 
 from core.catalogue import component_warnings
@@ -16,6 +17,8 @@ from core.kube.rows import DIGEST, AnyRow
 from core.model.schema.pod import KubernetesPod
 from core.support.deadlines import awaiting_turn
 from core.support.errors import Transient, Unknown
+from core.workloads.gitops import rivalries
+from core.workloads.object_reference import ObjectRef
 from core.workloads.pods.claim_writers import wait_for_previous_writers
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import (
@@ -54,6 +57,7 @@ class Workload:
     def __init__(self, context: WorkloadContext, pod: KubernetesPod) -> None:
         self._context = context
         self._pod = pod
+        self._rivalries: Sequence[str] = ()
 
     async def check_names(self) -> None:
         """Raise `Refusal` if a foreign workload has the pod's name, or would be adopted by the pod's controller."""
@@ -76,6 +80,8 @@ class Workload:
 
     async def probe(self) -> Sequence[Change]:
         live = await self.live() if self._context.exists() else {}
+        name = partial(ObjectRef, namespace=self._context.tenant.namespace, name=self._pod.name)
+        self._rivalries = list(rivalries({name(API_VERSIONS[kind], kind): live[kind] for kind in live}))
         try:
             desired = self.desired(live, generate=False)
         except Unknown as unknown:
@@ -85,7 +91,7 @@ class Workload:
         return _changes(self._pod.name, desired, live)
 
     async def advice(self) -> Sequence[str]:
-        return component_warnings(self._pod)
+        return [*component_warnings(self._pod), *self._rivalries]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         await self.install(self.desired(await self.live(), generate=True), report)

@@ -14,7 +14,8 @@ from core.kube.helm.storage import OWNER_SELECTOR, Release, read_release
 from core.kube.tables.kinds import SECRET
 from core.model.schema.release import HelmRelease
 from core.support.errors import Refusal, Transient
-from core.workloads.manifests.commands import kubectl_for
+from core.workloads.gitops import flux_release_of
+from core.workloads.manifests.commands import kubectl_for, without_flux_labels
 from core.workloads.object_reference import ObjectRef, reference_to
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import FROM_ANOTHER_HOME
@@ -96,10 +97,15 @@ class Installed:
             return
         revisions = f"secret -l {OWNER_SELECTOR},name={self.name.name}"
         command = f"-n {self.name.namespace} label --overwrite {revisions} {OWNER}={owner_of(context.tenant)}"
-        handover = f"hand it over with `{kubectl_for(context)} {command}`"
+        flux = flux_release_of(self.objects)
+        unmarked = without_flux_labels(context, {name: self.objects[name] for name in self.lasting}) if flux else ()
+        handover = f"hand it over with `{' && '.join([f'{kubectl_for(context)} {command}', *unmarked])}`"
         other = self.newest.labels.get(OWNER)
         if other is None:
             what = f"{self.name} already exists and was not installed by Gondolier"
+            if flux:
+                # Flux uninstalls nothing for a suspended one (fluxcd/helm-controller, `reconcileDelete`).
+                what, handover = f"{what}, but by {flux}", f"suspend that, delete it, and then {handover}"
             raise Refusal(what, where=where, fix=f"give the release another name, or {handover}")
         environment = other.rpartition(".")[0]
         is_namesake = environment == context.declaration.environment

@@ -16,6 +16,7 @@ from core.model.checks.host_paths import forbidden_paths, mounted_by_objects
 from core.model.schema.release import HelmRelease
 from core.store.settings import read_settings
 from core.support.errors import Refusal, Trouble
+from core.workloads.gitops import flux_release_of, rivalries, rivalry
 from core.workloads.manifests.live import find_live
 from core.workloads.manifests.losses import scaling_losses
 from core.workloads.manifests.namespaces import is_missing
@@ -65,6 +66,7 @@ class Installation:
         self._release = release
         self._name = release_ref(release, context.tenant)
         self._upgrade: Upgrade | None = None
+        self._rivalries: Sequence[str] = ()
 
     async def probe(self) -> Sequence[Change]:
         installed, live = await self._observe()
@@ -74,6 +76,8 @@ class Installation:
                 [] if await is_tracked(self._context, self._name) else [Change("update", "inventory of Helm releases")]
             )
         upgrade = self._upgrade = await self._plan(installed, live)
+        flux = flux_release_of(live)
+        self._rivalries = [rivalry(self._name, flux)] if flux else list(rivalries(live))
         namespace, is_in_chart = (
             namespace_ref(self._context, self._name),
             has_own_namespace(self._name, upgrade.rendered.objects),
@@ -96,7 +100,12 @@ class Installation:
         if self._context.is_blind:
             return [blind_note(self._name)]
         annotations = await ingress_warnings(self._context, upgrade.rendered.objects.values())
-        return [*await self._expected_failure(upgrade), *await self._password_warnings(upgrade), *annotations]
+        return [
+            *await self._expected_failure(upgrade),
+            *await self._password_warnings(upgrade),
+            *annotations,
+            *self._rivalries,
+        ]
 
     async def losses(self) -> Sequence[Loss]:
         if (upgrade := self._upgrade) is None or not self._context.exists():

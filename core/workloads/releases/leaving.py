@@ -12,8 +12,9 @@ from core.kube.helm.program import cluster_flags
 from core.kube.helm.storage import Release
 from core.support.deadlines import moved
 from core.support.errors import Trouble
+from core.workloads.gitops import applier_of, flux_release_of
 from core.workloads.manifests.handover import DeclaredOwners
-from core.workloads.manifests.live import find_live, wait_until_gone
+from core.workloads.manifests.live import find_live, wait_for_deletions
 from core.workloads.object_reference import ObjectRef
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import labels_of
@@ -120,9 +121,7 @@ class Leaving:
     async def _wait_for_deletions(self, cluster: Cluster) -> None:
         """Another release may need the same names."""
         moved()
-        for name, live in (await find_live(cluster, self.deleted)).items():
-            if live["metadata"].get("deletionTimestamp"):
-                await wait_until_gone(cluster, name, live["metadata"]["uid"])
+        await wait_for_deletions(cluster, self.deleted)
 
 
 async def find_leaving(context: WorkloadContext, name: ObjectRef) -> Leaving | None:
@@ -136,6 +135,8 @@ async def find_leaving(context: WorkloadContext, name: ObjectRef) -> Leaving | N
     ):
         return None
     history, objects = zip(*[await read_revision(cluster, name, revision) for revision in revisions], strict=True)
+    if flux_release_of(objects[0]):
+        return None
     manifests = dict({part.key: (part, each[part]) for each in reversed(objects) for part in each}.values())
     all_live = await find_live(cluster, manifests)
     live = _still_its_own(context, name, objects[0], all_live)
@@ -154,14 +155,15 @@ def _still_its_own(
 ) -> Objects:
     """The live objects that still belong to the release.
 
-    Objects that were handed over are left out; those that a failed revision has omitted from the newest one are
-    included.
+    Objects that were handed over, also to Flux or Argo CD, are left out; those that a failed revision has omitted
+    from the newest one are included.
     """
     declared_owners = DeclaredOwners(context)
     return {
         name: live_object
         for name, live_object in live.items()
         if not (context.tenant.owns(labels_of(live_object)) and declared_owners.of(name, live_object))
+        and not applier_of(name, live_object)
         and (name in newest or is_marked(live_object, release))
     }
 

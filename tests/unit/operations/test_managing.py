@@ -121,6 +121,9 @@ async def test_gondolier_is_named_for_what_it_deployed(api: FakeApi, client: Clu
     source = "(the document of lab)"
     assert await warnings(client, "edit") == [f"Gondolier will revert this with its next deployment {source}"]
     assert await warnings(client, "restart") == [f"Gondolier manages this, and keeps a restart {source}"]
+    deploy(api, labels={"app.kubernetes.io/managed-by": "gondolier", "gondolier.io/manifest": "raw"})
+    assert "once its declaration changes" in (await warnings(client, "edit"))[0]
+    assert await warnings(client, "delete") == [f"Gondolier will create it again with its next deployment {source}"]
 
 
 async def test_an_autoscaler_and_an_owner_are_managers(api: FakeApi, client: ClusterClient) -> None:
