@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import re
 import ssl
 import urllib.error
 import urllib.request
 from pathlib import Path
+
+import yaml
 
 from tests.kubernetes.lab import Lab, current_kubectl
 
@@ -15,15 +18,22 @@ AUTHENTICATED = {6443: "apiserver_request_total", 10250: "kubelet_node_name", 10
                  10259: "scheduler_pod_scheduling_attempts"}  # fmt: skip
 """A metric of each daemon that asks the API who may read."""
 
+_RIGHTS = ("ServiceAccount", "ClusterRoleBinding")
+
+
+def guide_blocks() -> list[str]:
+    """The guide's component, and its `prometheus.yaml`."""
+    return re.findall(r"^```yaml\n(.*?)^```", DOCS.read_text(encoding="utf-8"), re.DOTALL | re.MULTILINE)
+
 
 class Scraper:
     """The service account of the docs, with the files that are in its pods."""
 
     def __init__(self, lab: Lab, cluster: str) -> None:
         self._lab, self._cluster = lab, cluster
-        page = DOCS.read_text(encoding="utf-8")
-        for command in page.partition("```sh\n")[2].partition("```")[0].replace("\\\n", "").splitlines():
-            self.kubectl(*command.split()[3:])
+        rights = (body for body in yaml.safe_load_all(guide_blocks()[1]) if body["kind"] in _RIGHTS)
+        (file := lab.home / "scraper.yaml").write_text(yaml.safe_dump_all(rights))
+        self.kubectl("create", "-f", str(file))
         self.token = self.kubectl("create", "token", "prometheus", "-n", "kube-system").strip()
         self.ca = self._file("configmap", "kube-root-ca.crt", "{{index .data `ca.crt`}}")
         secret = {end: "{{index .data `%s` | base64decode}}" % end for end in ("ca.crt", "tls.crt", "tls.key")}  # noqa: UP031

@@ -19,10 +19,11 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from tests.mirror import store
-from tests.mirror.components import COMPONENTS, OTHER_MINORS, Artifact, Component
+from tests.mirror.components import COMPONENTS, FLUX_AND_PROMETHEUS, OTHER_MINORS, Artifact, Component
 
 TAIL_LINES = 30
 BY_HAND = {name for name in COMPONENTS if name.endswith(OTHER_MINORS)}
+BY_HAND |= {component.name for component in FLUX_AND_PROMETHEUS}
 """What is built only if it is named, because it takes minutes and few tests need it."""
 
 
@@ -179,7 +180,9 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("component", nargs="*", help=", ".join(COMPONENTS))
     parser.add_argument("--all", action="store_true", help="also those of other minors")
     chosen = parser.parse_args(arguments)
-    names = chosen.component or [name for name in COMPONENTS if chosen.all or name not in BY_HAND]
+    names = chosen.component or [
+        name for name in COMPONENTS if name not in BY_HAND or (chosen.all and name.endswith(OTHER_MINORS))
+    ]
     unknown = [name for name in names if name not in COMPONENTS]
     if unknown:
         parser.error(f"unknown: {', '.join(unknown)}")

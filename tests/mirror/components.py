@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
 GITHUB = "github.com"
@@ -197,6 +198,31 @@ def _cloudnative_pg() -> Component:
     return Component("cloudnative-pg", programs, inlining=False)
 
 
+def _flux_and_prometheus() -> Iterator[Component]:
+    for name in ("source-controller", "kustomize-controller", "helm-controller"):
+        yield Component(name, {name: f"{GITHUB}/fluxcd/{name}"}, module="operators", inlining=False)
+    commands = f"{GITHUB}/prometheus-operator/prometheus-operator/cmd"
+    yield Component(
+        "prometheus-operator",
+        {name: f"{commands}/{name}" for name in ("operator", "prometheus-config-reloader")},
+        ldflags=f"-X {GITHUB}/prometheus/common/version.Version={{v}}",
+        module="operators",
+        inlining=False,
+    )
+    # The operator's default version, which has another number as a module; it discovers only Kubernetes' targets.
+    yield Component(
+        "prometheus",
+        {"prometheus": f"{GITHUB}/prometheus/prometheus/cmd/prometheus"},
+        tags="remove_all_sd,enable_kubernetes_sd",
+        source="0.313.1",
+        module="operators",
+        inlining=False,
+    )
+
+
+FLUX_AND_PROMETHEUS = tuple(_flux_and_prometheus())
+
+
 def _of_other_minors() -> tuple[Component, ...]:
     """What the rows of other minors have in another version than the tests' own: the name ends with the minor."""
     kubernetes = (replace(_kubernetes(), name=f"kubernetes-{minor}") for minor in OTHER_MINORS)
@@ -236,6 +262,7 @@ COMPONENTS: dict[str, Component] = {
             module="addons",
             inlining=False,
         ),
+        *FLUX_AND_PROMETHEUS,
         *_of_other_minors(),
     )
 }
