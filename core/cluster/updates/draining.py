@@ -8,11 +8,12 @@ from collections.abc import Collection, Iterable, Sequence
 from core.cluster.context import ClusterContext, single_change
 from core.cluster.etcd.restore_request import pending_restore
 from core.cluster.spec.layout import Node
-from core.cluster.updates.budgets import Held, crowded_pods, held_pods, is_handed_over, list_budgets
 from core.cluster.updates.displaced import note_displaced
+from core.cluster.updates.held_pods import crowded_pods, is_handed_over
 from core.engine.step import Change, Loss, Report, Step
 from core.kube.client import paths
 from core.kube.client.api import Object
+from core.kube.operations.budgets import Held, held_pods, list_budgets
 from core.kube.operations.drain import NodePods, check_losses, drain, evict_pods, pod_name, sort_pods
 from core.kube.rows import PodRow, PodSpec
 from core.kube.rows.common import Part

@@ -7,7 +7,6 @@ from dataclasses import dataclass, field, replace
 
 from core.cluster.context import ClusterContext
 from core.cluster.spec.layout import Node
-from core.cluster.updates.budgets import held_pods
 from core.cluster.volumes import moving
 from core.cluster.volumes.copies import Survey, survey_volumes
 from core.cluster.volumes.host_paths import announcing, losses_with
@@ -15,6 +14,7 @@ from core.cluster.volumes.local import ROOTS, LocalVolume
 from core.cluster.waiting import api_problem
 from core.engine.step import Change, Loss, Report, Step
 from core.kube.client import paths
+from core.kube.operations.budgets import held_pods
 from core.kube.operations.operated import Instance
 from core.machines.directory_trees import TREE_TIMEOUT, find_trees
 from core.model.phases import Phase

@@ -14,7 +14,6 @@ from core.model.phases import Phase
 from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.release import HelmRelease
 from core.support.errors import Refusal, Transient
-from core.workloads.admission import Webhook, awaiting_webhooks, silent_webhook
 from core.workloads.gitops import rivalries
 from core.workloads.manifests.commands import Live, taken_names_error
 from core.workloads.manifests.handover import ChartObjects, DeclaredOwners
@@ -33,6 +32,7 @@ from core.workloads.manifests.objects import (
 )
 from core.workloads.manifests.removal import FindDepartures, ManifestRemoval
 from core.workloads.object_reference import ObjectRef, reference_to
+from core.workloads.pods.admission import Webhook, awaiting_webhooks, silent_webhook
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ingress_guards import ingress_warnings, refuse_open_ingresses
 from core.workloads.pods.ownership import apply_owned, labels_of

@@ -12,9 +12,9 @@ from core.engine.step import Advice, Change, Report, Step, component_step
 from core.model.phases import Phase
 from core.model.ports.endpoint import Endpoint
 from core.model.schema.pod import KubernetesPod
-from core.workloads.admission import awaiting_webhooks
 from core.workloads.endpoints import endpoint_lines, scope_advice, widened_ports
 from core.workloads.hooks import Hooks, find_hooks, finish_step, start_step
+from core.workloads.pods.admission import awaiting_webhooks
 from core.workloads.pods.claims import Claims
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.endpoints import pod_endpoints

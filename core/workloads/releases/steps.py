@@ -10,8 +10,8 @@ from core.engine.step import Step, component_step
 from core.model.phases import Phase
 from core.model.schema.release import HelmRelease
 from core.support.errors import Trouble
-from core.workloads.admission import awaiting_webhooks
 from core.workloads.object_reference import ObjectRef
+from core.workloads.pods.admission import awaiting_webhooks
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.readiness import deadline_for
 from core.workloads.releases.charts import Charts

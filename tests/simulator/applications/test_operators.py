@@ -39,7 +39,7 @@ def declared(version: str, kind: str, name: str, **fields: object) -> Object:
 
 def in_cluster(*components: Part) -> str:
     schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
-    spec = {"group": "example.org", "scope": "Namespaced", "names": {"kind": "Widget", "plural": "widgets"}}
+    spec: Part = {"group": "example.org", "scope": "Namespaced", "names": {"kind": "Widget", "plural": "widgets"}}
     spec["versions"] = [{"name": "v1", "served": True, "storage": True, "schema": schema}]
     kinds = manifest(
         "kinds", declared("apiextensions.k8s.io/v1", "CustomResourceDefinition", "widgets.example.org", spec=spec)
@@ -57,7 +57,12 @@ def widget(name: str = "first", size: int = 1) -> Object:
 
 def webhook() -> list[Object]:
     rule = {"apiGroups": ["example.org"], "apiVersions": ["v1"], "resources": ["widgets"], "operations": ["*"]}
-    hook = {"name": "widgets.example.org", "rules": [rule], "sideEffects": "None", "admissionReviewVersions": ["v1"]}
+    hook: Part = {
+        "name": "widgets.example.org",
+        "rules": [rule],
+        "sideEffects": "None",
+        "admissionReviewVersions": ["v1"],
+    }
     hook["clientConfig"] = {"service": {"name": "judge", "namespace": "default"}}
     return [
         declared("v1", "Service", "judge", spec={"selector": {"app": "judge"}, "ports": [{"port": 9443}]}),
@@ -71,14 +76,18 @@ def judge(image: str = "nginx:1.29", replicas: int = 1) -> Object:
     return declared("apps/v1", "Deployment", "judge", spec=spec | {"strategy": {"type": "Recreate"}})
 
 
+class User(Operator):
+    lab: Applications
+
+
 @pytest.fixture
-def user(lab: Applications, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Operator:
+def user(lab: Applications, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> User:
     isolate_helm(monkeypatch, tmp_path)
-    return Operator(lab, tmp_path, in_cluster)
+    return User(lab, tmp_path, in_cluster)
 
 
 @needs_helm
-async def test_a_chart_waits_for_its_webhook_or_fails_with_that_cause(user: Operator) -> None:
+async def test_a_chart_waits_for_its_webhook_or_fails_with_that_cause(user: User) -> None:
     def chart(pods: Object, timeout: int) -> Part:
         return release(values={"objects": [*webhook(), pods, widget()]}, timeout=timeout)
 
@@ -99,13 +108,13 @@ async def test_a_chart_waits_for_its_webhook_or_fails_with_that_cause(user: Oper
     await user.deploy()
 
 
-async def test_a_manifest_names_why_its_webhook_does_not_start(user: Operator) -> None:
+async def test_a_manifest_names_why_its_webhook_does_not_start(user: User) -> None:
     failure = await user.failure(manifest("raw", *webhook(), widget(), judge("no-such:1")))
     assert f"{WEBHOOK} is not ready: judge-" in failure
     assert "no-such:1: not found" in failure
 
 
-async def test_a_manifest_mends_the_webhook_that_holds_up_its_earlier_objects(user: Operator) -> None:
+async def test_a_manifest_mends_the_webhook_that_holds_up_its_earlier_objects(user: User) -> None:
     await user.deploy(manifest("raw", *webhook(), widget(), judge()))
     await user.deploy(manifest("raw", *webhook(), widget(), judge(replicas=0)))
     async with user.lab.cluster() as api:
@@ -157,7 +166,7 @@ class Database:
 
 
 @asynccontextmanager
-async def running(user: Operator, nodes: dict[str, str]) -> AsyncIterator[Database]:
+async def running(user: User, nodes: dict[str, str]) -> AsyncIterator[Database]:
     spec = {"minAvailable": 1, "selector": {"matchLabels": {"role": "primary"}}}
     budget = declared("policy/v1", "PodDisruptionBudget", "db-primary", spec=spec)
     await user.deploy(manifest("raw", widget("db"), budget, *map(claim, ("db-1", "db-2", "db-3"))))
@@ -182,7 +191,7 @@ async def plan_of(lab: Applications, node: str, action: str) -> str:
         return str(refusal)
 
 
-async def test_the_plan_names_the_budget_of_a_lone_instance(user: Operator) -> None:
+async def test_the_plan_names_the_budget_of_a_lone_instance(user: User) -> None:
     async with running(user, {"db-1": "kube-2"}):
         for action in ("replace-node", "reboot"):
             assert "keep these on node kube-2: default/db-1 (budget db-primary)" in await plan_of(
@@ -192,7 +201,7 @@ async def test_the_plan_names_the_budget_of_a_lone_instance(user: Operator) -> N
                 await user.lab.act("alpha/kube-2", action)
 
 
-async def test_a_replica_on_the_same_node_takes_over_only_if_its_volume_moves(user: Operator) -> None:
+async def test_a_replica_on_the_same_node_takes_over_only_if_its_volume_moves(user: User) -> None:
     async with running(user, {"db-1": "kube-2", "db-3": "kube-2"}):
         assert "keep these on node kube-2" in await plan_of(user.lab, "kube-2", "reboot")
         assert "until its operator has switched" in await plan_of(user.lab, "kube-2", "replace-node")
@@ -211,7 +220,7 @@ async def test_instances_that_cannot_all_wait_for_their_node_are_named(lab: Appl
         await api.patch(path, {"spec": budget["spec"]})
 
 
-async def test_a_reboot_waits_for_the_switch_and_for_each_instance(user: Operator) -> None:
+async def test_a_reboot_waits_for_the_switch_and_for_each_instance(user: User) -> None:
     async with running(user, {"db-1": "kube-2", "db-2": "kube-3"}) as database:
         assert "default/db-1 (budget db-primary), until its operator" in await plan_of(user.lab, "kube-2", "reboot")
         assert (await user.lab.act("alpha", "reboot")).good, user.lab.report.texts
