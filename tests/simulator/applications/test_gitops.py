@@ -92,3 +92,26 @@ async def test_the_workload_of_a_pod_that_was_taken_over_stays(lab: Applications
     await lab.deployed_as(DOCUMENT)
     assert await lab.uids("web") == replicas != set()
     assert await lab.object("v1", "services", "web-site") is None
+
+
+async def test_a_custom_resource_goes_before_its_operator_and_its_service_is_no_loss(lab: Applications) -> None:
+    names = {"kind": "Widget", "plural": "widgets"}
+    schema = {"openAPIV3Schema": {"type": "object"}}
+    versions = [{"name": "v1", "served": True, "storage": True, "schema": schema}]
+    spec = {"group": "example.org", "scope": "Namespaced", "names": names, "versions": versions}
+    definition = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "spec": spec}
+    account = {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "operator"}}
+    widget = {"apiVersion": "example.org/v1", "kind": "Widget", "metadata": {"name": "one"}}
+    await lab.deployed_as(declare(definition | {"metadata": {"name": "widgets.example.org"}}, widget, account))
+    live = await lab.object("example.org/v1", "widgets", "one") or {}
+    owner = {"apiVersion": "example.org/v1", "kind": "Widget", "name": "one", "uid": live["metadata"]["uid"]}
+    async with lab.cluster() as cluster:
+        metadata = {"name": "operated", "namespace": "default", "ownerReferences": [owner]}
+        await cluster.apply(
+            {"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": {"clusterIP": "None"}}
+        )
+    await lab.backend.documents.apply(DOCUMENT, "lab.yaml")
+    assert [loss for step in await lab.plan() for loss in step["losses"]] == []
+    await lab.deployed_as(DOCUMENT)
+    removed = [text.split(" removed")[0].split()[-1] for text in lab.report.texts if " removed, because" in text]
+    assert removed == ["one", "operator", "widgets.example.org"]
