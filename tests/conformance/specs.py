@@ -18,7 +18,7 @@ import yaml
 from tests.kubernetes.lab import current_kubectl
 from tests.mirror import conformance
 
-COUNT = 446
+COUNT = 443
 """The number of conformance tests in the pinned version."""
 
 CANNOT_RUN: dict[str, str] = {}

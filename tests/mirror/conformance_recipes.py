@@ -119,7 +119,7 @@ _OWN = "e2e-test-images"
 _SERVES_PAGE = {"entrypoint": ("/agnhost",), "command": ("test-webserver",)}
 
 IMAGES = (
-    Image(f"{_OWN}/agnhost:2.63.0", _agnhost, _IN_AGNHOST, ("/agnhost",), ("pause",)),
+    Image(f"{_OWN}/agnhost:2.66.1", _agnhost, _IN_AGNHOST, ("/agnhost",), ("pause",)),
     Image(f"{_OWN}/agnhost:2.55", _agnhost, _IN_AGNHOST, ("/agnhost",), ("pause",)),
     Image(f"{_OWN}/busybox:1.37.0-1", _busybox, _IN_BUSYBOX, command=("sh",)),
     Image(f"{_OWN}/glibc-dns-testing:2.0.0", _dns_tools, _IN_DNS, command=("bash",)),
