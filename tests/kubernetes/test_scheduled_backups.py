@@ -237,6 +237,7 @@ def test_one_command_brings_everything_back_on_another_machine(site: Site, ledge
     print(report := lab.run("restore", FOLDER, "--document", document, "--yes", *site.passphrase, timeout=1100))
     print(f"restored in {time.monotonic() - started:.0f} s")
 
+    assert "in no backup" not in lab.run("status", "site")
     records = report.partition("change these DNS records:")[2]
     assert f"`{HOST}. A {site.address}`\n  delete `{HOST}. AAAA`, if there is one" in records
     assert (site.page(), site.authority.orders()) == ("second", 1)

@@ -204,5 +204,6 @@ def test_another_machine_gets_the_version_the_data_and_the_certificate(site: Sit
     site.reader.compare()
     site.point_name_to("second")
     site.reader.run()
+    assert "in no backup" not in site.reader.output
     assert (site.state(), site.authority.orders()) == (("2.3.6", {"First", "Saved"}), 1)
     assert site.reader.unread == []

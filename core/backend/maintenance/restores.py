@@ -26,6 +26,7 @@ from core.engine.lock import hold_lock, require_no_active_run
 from core.engine.run import Run, RunRequest, Stage
 from core.engine.step import Graph, Level, Loss, Report
 from core.environment.backups.choosing import choose_backup, is_single_file
+from core.environment.backups.coverage import record_restored
 from core.environment.backups.freshness import record_verified
 from core.environment.backups.opening import reopen_backup
 from core.environment.backups.restore_source import (
@@ -36,6 +37,7 @@ from core.environment.backups.restore_source import (
     provisional_import,
     snapshot_source,
 )
+from core.environment.backups.scheduled.backup import ScheduledBackup
 from core.environment.backups.scheduled.folder import with_login
 from core.environment.backups.snapshots import named_cluster
 from core.environment.backups.volume_index import contents_of
@@ -155,6 +157,8 @@ class Restores:
         if outcome.good and source.backup and source.backup.label:
             # The restored records were written before this backup was verified, so record that again.
             record_verified(self._store, source.backup.label, contents_of(source.backup))
+        if outcome.good and isinstance(source.backup, ScheduledBackup):
+            record_restored(self._store, source.environment, source.backup.times)
         return outcome
 
     async def restore_from(

@@ -2,19 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 
 import msgspec
 
 from core.api.status import DataStatus
 from core.environment.backups.scheduled.machine_status import Statuses
 from core.environment.backups.scheduled.savers import savers
-from core.environment.backups.volume_index import Contents, Data
+from core.environment.backups.volume_index import Contents, Data, Volume
 from core.environment.context import EnvironmentContext
 from core.store.store import Store
 from core.support.decodable import decodable
 
-_KEY = "saved-data"
+_KEY, _RESTORED = "saved-data", "restored-data"
 
 
 class _Record(msgspec.Struct, frozen=True):
@@ -51,6 +51,13 @@ def record_contents(store: Store, environment: str, contents: Contents, time: fl
         _write(store, environment, component, record)
 
 
+def record_restored(store: Store, environment: str, times: Mapping[Volume, int]) -> None:
+    """Record the times of the copies in a restored scheduled backup, which a new machine does not know yet."""
+    for component in {volume.component for volume in times}:
+        own = {volume.name: time for volume, time in times.items() if volume.component == component}
+        store.values.set(environment, component, _RESTORED, own)
+
+
 def forget_backups(store: Store, environment: str, components: Collection[str], times: Collection[float]) -> None:
     """Forget the copies in the backups of these times, which have been deleted."""
     for component in components:
@@ -72,10 +79,11 @@ def with_ages(context: EnvironmentContext, data: Sequence[Data], statuses: Statu
     in_files = _read(context.store, context.name, component).saved
     expected = {node.name for site, node in savers(context) if site.component == component}
     machines = [status for name, status in statuses.items() if status and name in expected]
+    known = [context.store.values.get(context.name, component, _RESTORED, {}), *(each.volumes for each in machines)]
     for each in data:
         volume, silent = each.volume, expected - statuses.keys()
         # Machines know a claim only by its name, so a copy from before its creation is a namesake's.
-        scheduled = [time for machine in machines if (time := machine.volumes.get(volume.name, 0)) > each.created]
+        scheduled = [time for times in known if (time := times.get(volume.name, 0)) > each.created]
         reasons = [machine.omitted[volume.name] for machine in machines if volume.name in machine.omitted]
         saved, reason = max([in_files.get(_identity(each), 0), *scheduled]), each.obstacle or next(iter(reasons), "")
         may_be_newer = not each.obstacle and (volume.machine in silent if volume.machine else bool(silent))

@@ -130,6 +130,11 @@ class ScheduledBackup(UnlockedExport):
         added = {name.removeprefix(KEYS): content for name, content in self._texts.items() if name.startswith(KEYS)}
         return self._small_part.keys | {name: content for name, content in added.items() if is_wanted(name)}
 
+    @property
+    def times(self) -> dict[Volume, int]:
+        """When each volume was saved."""
+        return {volume: part.time for volume, (part, _) in self._volumes.items()}
+
     @contextmanager
     def member(self, name: str) -> Iterator[IO[bytes]]:
         archives = {volume.member: place for volume, place in self._volumes.items()}
