@@ -7,7 +7,7 @@ host_paths = ["/srv"]
 read_only = ["*prod*"]
 
 [pins]
-"flannel 0.28.10 amd64" = "<sha256>"
+"flannel 0.28.11 amd64" = "<sha256>"
 
 [[guardrails]]
 actions = ["delete"]

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import subprocess
+import sys
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -17,16 +19,21 @@ from tests.kubernetes.ledger_backups import back_up, check, kubectl, restore
 from tests.kubernetes.probes import eventually
 from tests.kubernetes.steady_requests import Requests
 from tests.last_release import unpack_last_release
+from tests.mirror import store
 
 pytestmark = pytest.mark.long
 
 SHOP = "shop.example.test"
+UPDATED = ("etcd", "containerd", "runc")
+"""The cluster's programs of which the last release installs an older patch version."""
 
 
 @pytest.fixture
 def former(lab: Lab, tmp_path: Path) -> Lab:
-    """The last release's command line, in the same home."""
-    return replace(lab, enter=("env", *(f"{name}={value}" for name, value in unpack_last_release(tmp_path).items())))
+    """The last release's command line, in the same home; its own tests build the programs that it asks for."""
+    variables = unpack_last_release(tmp_path)
+    subprocess.run([sys.executable, "-m", "tests.mirror.build", *UPDATED], cwd=tmp_path, check=True)
+    return replace(lab, enter=("env", *(f"{name}={value}" for name, value in variables.items())))
 
 
 @pytest.fixture
@@ -59,10 +66,13 @@ def ledger_of(lab: Lab, component: str) -> Ledger:
 
 
 def containers(lab: Lab) -> list[str]:
-    """Those of the applications, in pods and on the Docker host; a restart changes its entry."""
-    in_pods = kubectl(lab, "get", "pods", "--output=jsonpath={..containerStatuses[*].containerID}")
+    """Those of the Docker host; a restart changes its entry."""
     starts = "docker inspect --format '{{.Name}}@{{.State.StartedAt}}' $(docker ps --quiet)"
-    return sorted([*in_pods.split(), *lab.ssh("years", endpoint(lab, "box", "site")["address"], starts).split()])
+    return sorted(lab.ssh("years", endpoint(lab, "box", "site")["address"], starts).split())
+
+
+def runtimes(lab: Lab) -> set[str]:
+    return set(kubectl(lab, "get", "nodes", "--output=jsonpath={..containerRuntimeVersion}").split())
 
 
 def nodes_of(lab: Lab, application: str) -> set[str]:
@@ -86,6 +96,7 @@ def take_over(lab: Lab, clients: list[Requests]) -> None:
 def test_no_request_fails_and_no_row_is_lost(years: Lab, former: Lab) -> None:
     gateway, running = endpoint(former, "sql", "postgresql")["address"], containers(former)
     clients = [Requests(f"http://{gateway}/", SHOP), Requests(public_url([endpoint(former, "box", "site")]))]
+    earlier = runtimes(former)
     with ledger_of(former, "sql") as in_pod, ledger_of(former, "box") as on_host:
         on_host.wait_for_writes()
         saved_on_host = set(on_host.acknowledged)
@@ -96,7 +107,9 @@ def test_no_request_fails_and_no_row_is_lost(years: Lab, former: Lab) -> None:
         for ledger in (in_pod, on_host):
             print(f"{len(ledger.acknowledged)} of {ledger.acknowledged[-1] + 1} rows were acknowledged")
         assert [(bool(client.answered), client.failures) for client in clients] == [(True, [])] * 2
-        assert (containers(years), len(running)) == (running, 5)
+        assert (containers(years), len(running)) == (running, 2)
+        assert earlier.isdisjoint(runtimes(years))
+        assert runtimes(years) == {f"containerd://{store.versions()['containerd']}"}
         assert [len(nodes_of(years, name)) for name in ("kube-dns", "gondolier-ingress")] == [2, 2]
         (ingress,) = years.json("status", "years")["components"][0]["applications"]
         assert (ingress["name"], ingress["reachable"]) == ("gondolier-ingress", True)

@@ -8,20 +8,20 @@
 kubernetes:
   "1.37":
     kubernetes: 1.37.3
-    etcd: 3.7.4
-    containerd: 2.3.7
-    runc: 1.4.3
+    etcd: 3.7.5
+    containerd: 2.3.9
+    runc: 1.4.5
     cri-dockerd: 0.3.25
     cni-plugins: 1.9.1
     crictl: 1.36.0
     calico: 3.31.7
-    flannel: 0.28.10
+    flannel: 0.28.11
     flannel-cni: 1.9.1-flannel1
     coredns: 1.14.7
     metrics-server: 0.8.1
     local-path: 0.0.37
     busybox: "1.37"
-    traefik: 3.7.11
+    traefik: 3.7.23
     lego: 5.7.0
     pause: 3.10.2
     openstack: 1.36.0
@@ -33,20 +33,20 @@ kubernetes:
     csi-liveness: 2.17.0
   "1.36":
     kubernetes: 1.36.8
-    etcd: 3.6.16
-    containerd: 2.3.7
-    runc: 1.4.3
+    etcd: 3.6.18
+    containerd: 2.3.9
+    runc: 1.4.5
     cri-dockerd: 0.3.25
     cni-plugins: 1.9.1
     crictl: 1.36.0
     calico: 3.31.7
-    flannel: 0.28.10
+    flannel: 0.28.11
     flannel-cni: 1.9.1-flannel1
     coredns: 1.14.7
     metrics-server: 0.8.1
     local-path: 0.0.37
     busybox: "1.37"
-    traefik: 3.7.11
+    traefik: 3.7.23
     lego: 5.7.0
     pause: 3.10.2
     openstack: 1.36.0
@@ -58,20 +58,20 @@ kubernetes:
     csi-liveness: 2.17.0
   "1.35":
     kubernetes: 1.35.12
-    etcd: 3.6.16
-    containerd: 2.3.7
-    runc: 1.4.3
+    etcd: 3.6.18
+    containerd: 2.3.9
+    runc: 1.4.5
     cri-dockerd: 0.3.25
     cni-plugins: 1.9.1
     crictl: 1.35.0
     calico: 3.31.7
-    flannel: 0.28.10
+    flannel: 0.28.11
     flannel-cni: 1.9.1-flannel1
     coredns: 1.12.4
     metrics-server: 0.8.1
     local-path: 0.0.37
     busybox: "1.37"
-    traefik: 3.7.11
+    traefik: 3.7.23
     lego: 5.7.0
     pause: 3.10.1
     openstack: 1.35.0

@@ -29,7 +29,7 @@ def artifacts(tmp_path: Path) -> FakeArtifacts:
 
 async def test_every_artifact_of_the_minors_is_baked_and_listed(artifacts: FakeArtifacts, tmp_path: Path) -> None:
     baked = await bake(artifacts, tmp_path / "image", ["1.36.4"], "x86_64", "debian-12")
-    assert {"kubelet 1.36.4", "containerd 2.3.7", "etcd 3.6.16", "calicoctl 3.31.7"} <= set(baked.artifacts)
+    assert {"kubelet 1.36.4", "containerd 2.3.9", "etcd 3.6.18", "calicoctl 3.31.7"} <= set(baked.artifacts)
     manifest = json.loads((tmp_path / "image/manifest.json").read_text())
     assert len(manifest["files"]) > len(baked.artifacts), "archives have several members"
     for member in manifest["files"]:
