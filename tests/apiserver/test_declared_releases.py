@@ -28,7 +28,7 @@ VERSION = {
     "storage": True,
     "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}},
 }
-DEFINITION = {
+DEFINITION: dict[str, Any] = {
     "apiVersion": "apiextensions.k8s.io/v1",
     "kind": "CustomResourceDefinition",
     "metadata": {"name": "tills.shop.example.org"},
@@ -178,6 +178,36 @@ async def test_a_namespace_goes_with_its_last_release_also_if_a_manifest_declare
     assert "- delete Namespace made" in await operator.plan()
     await operator.deploy()
     assert await operator.cluster.get("/api/v1/namespaces/made") is None
+
+
+def with_own_kind(folder: Path, place: str, kind: str) -> dict[str, Any]:
+    """A release whose chart has a definition in the folder `place`, and an object of that kind."""
+    names = {"kind": kind, "plural": f"{kind.lower()}s"}
+    spec = {"group": "shop.example.org", "scope": "Namespaced", "names": names, "versions": [VERSION]}
+    definition = DEFINITION | {"metadata": {"name": f"{names['plural']}.shop.example.org"}, "spec": spec}
+    write_files(folder, {f"shop/{place}/own.yaml": json.dumps(definition)})
+    return release(values={"objects": [till("first") | {"kind": kind}]})
+
+
+@pytest.mark.long
+async def test_a_definition_in_crds_is_waited_for(operator: Administrator) -> None:
+    """Its plural is taken until the test deletes the rival, so Helm is certain to be too early."""
+    declared = with_own_kind(operator.folder, "crds", "Shelf")
+    spec = DEFINITION["spec"] | {"names": {"kind": "Rack", "plural": "racks", "shortNames": ["shelfs"]}}
+    await operator.cluster.apply(DEFINITION | {"metadata": {"name": "racks.shop.example.org"}, "spec": spec})
+    deploying = asyncio.create_task(operator.deploy(declared))
+    while not deploying.done() and not any("no matches for kind" in text for text in operator.lab.report.texts):
+        await asyncio.sleep(0.1)
+    await operator.cluster.delete("/apis/apiextensions.k8s.io/v1/customresourcedefinitions/racks.shop.example.org")
+    await deploying
+    assert await operator.cluster.get(f"/apis/shop.example.org/v1/namespaces/{operator.namespace}/shelfs/first")
+
+
+@pytest.mark.long
+async def test_a_definition_among_the_templates_is_not(operator: Administrator) -> None:
+    failure = await operator.failure(with_own_kind(operator.folder, "templates", "Crate"))
+    assert 'no matches for kind "Crate"' in failure
+    assert "correct the chart" in failure
 
 
 async def test_a_chart_may_mount_only_the_allowed_directories(operator: Administrator) -> None:

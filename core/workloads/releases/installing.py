@@ -15,7 +15,7 @@ from core.kube.client.api import Object
 from core.model.checks.host_paths import forbidden_paths, mounted_by_objects
 from core.model.schema.release import HelmRelease
 from core.store.settings import read_settings
-from core.support.errors import Refusal, Trouble
+from core.support.errors import Refusal, Transient, Trouble
 from core.workloads.gitops import flux_release_of, rivalries, rivalry
 from core.workloads.manifests.live import find_live
 from core.workloads.manifests.losses import scaling_losses
@@ -36,7 +36,7 @@ from core.workloads.releases.installed import (
 from core.workloads.releases.inventory import has_own_namespace, is_tracked, namespace_ref, prepare, will_get_namespace
 from core.workloads.releases.losses import helm_losses
 from core.workloads.releases.passwords import staying_claims
-from core.workloads.releases.remedies import handover_fix, log_hint, with_fix
+from core.workloads.releases.remedies import handover_fix, is_too_early, log_hint, with_fix
 from core.workloads.releases.rendering import (
     Rendered,
     Request,
@@ -126,6 +126,8 @@ class Installation:
         try:
             await run_upgrade(self._context, self._locks, self._release, upgrade, report, description=self._description)
         except Trouble as trouble:
+            if await is_too_early(self._context, upgrade.rendered.objects, trouble):
+                raise Transient(trouble.what) from None
             raise with_fix(trouble, await self._fix(upgrade, trouble)) from None
 
     async def _data_losses(self, upgrade: Upgrade) -> list[Loss]:

@@ -20,6 +20,26 @@ SKIP_HOOKS = "gondolier.io/skip-hooks"
 _NOT_ADOPTED = "cannot be imported into the current release"
 """Helm's error for an object that it cannot adopt (helm/helm, pkg/action/validate.go, `existingResourceConflict`)."""
 
+_NO_KIND = "no matches for kind"
+"""Source: k8s.io/apimachinery, pkg/api/meta/errors.go."""
+
+
+async def is_too_early(context: WorkloadContext, objects: Iterable[ObjectRef], trouble: Trouble) -> bool:
+    """Whether Helm has failed at a kind whose definition it has just created.
+
+    Helm 4 does not wait until the definitions of `crds/` are served (helm/helm#32671).
+    """
+    if _NO_KIND not in trouble.what:
+        return False
+    names = [name for name in objects if name.built_in == "CustomResourceDefinition"]
+    specs = [each["spec"] for each in (await find_live(await context.cluster(), names)).values()]
+    return any(
+        f'{_NO_KIND} "{spec["names"]["kind"]}" in version "{spec["group"]}/{version["name"]}"' in trouble.what
+        for spec in specs
+        for version in spec["versions"]
+        if version["served"]
+    )
+
 
 def with_fix(trouble: Trouble, fix: str) -> Trouble:
     """A Helm error with this fix and without its `where`, which the step already names. Other errors are unchanged."""
