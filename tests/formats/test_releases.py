@@ -68,7 +68,7 @@ def assert_is_ready(home: Home) -> None:
 
 
 def test_every_release_has_a_sample() -> None:
-    assert {"7b82b95", "63fde73", "a26bdbe5", "9f08f652"} <= set(RELEASES)
+    assert {"7b82b95", "63fde73", "a26bdbe5", "9f08f652", "8101a9a2"} <= set(RELEASES)
 
 
 @pytest.mark.parametrize("release", RELEASES)
