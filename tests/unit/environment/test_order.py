@@ -175,9 +175,13 @@ def test_only_the_rules_make_a_step_wait() -> None:
     def sets_wait(node: ast.AST) -> bool:
         is_step = isinstance(node, ast.Call) and ast.unparse(node.func) in ("Step", "replace", "dataclasses.replace")
         names = {keyword.arg: keyword.value for keyword in node.keywords} if isinstance(node, ast.Call) else {}
-        # A `Change` has a text `after`.
-        return is_step and any(
-            name in names and not isinstance(names[name], ast.Constant) for name in ("requires", "after", "behind")
+        # A `Change` has the texts `before` and `after`.
+        return (
+            is_step
+            and "before" not in names
+            and any(
+                name in names and not isinstance(names[name], ast.Constant) for name in ("requires", "after", "behind")
+            )
         )
 
     files = (file for file in sources() if "core.engine.step" in file.read_text("utf-8"))
