@@ -1,4 +1,4 @@
-"""The table of keys in docs/reference/keys.md, made from the registry of actions and the console's bindings.
+"""The list of keys in docs/reference/keys.md, made from the registry of actions and the console's bindings.
 
 `python -m tests.manual.key_table` prints it; the page holds it between the two marks.
 """
@@ -21,8 +21,8 @@ END = "<!-- end of keys -->"
 
 _K9S = """## The keymap `k9s`
 
-With [`keymap = "k9s"`](../guides/console.md#coming-from-k9s), these replace the keys above."""
-_HEAD = ("Where", "Keys")
+With [`keymap = "k9s"`](../guides/from-k9s.md#the-keymap), these replace the keys above."""
+_MOST_IN_A_LINE = 6
 _AREAS: dict[str, str] = {
     "ActingScreen": "main screen",
     "MainScreen": "main screen",
@@ -91,7 +91,7 @@ Row = tuple[str, str, str]
 
 
 def key_table() -> str:
-    """The table in Markdown, a line a place: first the lines that actions are offered on, then the console's parts."""
+    """The list in Markdown, an item a place: first the lines that actions are offered on, then the console's parts."""
     keys = _table((*(_of_action(action) for action in KEYED_ACTIONS), *_of_bindings()))
     return f"{keys}\n\n{_K9S}\n\n{_table(_of_keymap())}"
 
@@ -109,8 +109,13 @@ def _table(entries: Iterable[Row]) -> str:
     places: dict[str, list[str]] = {}
     for place, keys, text in entries:
         places.setdefault(place, []).append(f"{keys} {text}")
-    rows = [(place, " · ".join(entries)) for place, entries in places.items()]
-    return "\n".join(f"| {' | '.join(cells)} |" for cells in (_HEAD, ("---", "---"), *rows))
+    return "\n".join(_item(place, keys) for place, keys in places.items())
+
+
+def _item(place: str, keys: list[str]) -> str:
+    """A place with its keys, on one line if they are few."""
+    title = f"- **{place[0].upper()}{place[1:]}:**"
+    return f"{title} {'; '.join(keys)}" if len(keys) <= _MOST_IN_A_LINE else "\n    - ".join((title, *keys))
 
 
 def _of_action(action: Action) -> Row:

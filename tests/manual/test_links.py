@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.manual.pages import PAGES, ROOT, links, prose, table_rows
+from tests.manual.pages import PAGES, ROOT, links, prose, table_rows, without_code
 
 _PROJECT_PATH = re.compile(r"(?<![\w./-])(?:core|tui|tests|docs|examples|themes|\.ci)/[\w./-]*")
 _PLACEHOLDER = re.compile(r"KIND|NAME")
@@ -60,5 +60,5 @@ def test_the_internals_list_the_subpackages_of_the_largest(package: str) -> None
 
 
 def _anchors(file: Path) -> set[str]:
-    titles = re.findall(r"^#+ (.+)$", prose(str(file.relative_to(ROOT))), re.MULTILINE)
+    titles = re.findall(r"^#+ (.+)$", without_code(file.read_text(encoding="utf-8")), re.MULTILINE)
     return {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-") for title in titles}

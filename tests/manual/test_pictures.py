@@ -39,7 +39,7 @@ def test_every_picture_has_a_source_and_is_shown() -> None:
         file for page in PAGES for file, _ in links(page) if file.parent == IMAGES or file.suffix in (".svg", ".png")
     }
     assert shown == set(IMAGES.iterdir()) == {IMAGES / f"{name}.svg" for name in (*SIZES, DRAWING, RECORDED)}
-    assert "python -m tests.manual.recording" in PAGES["docs/guides/console.md"]
+    assert "python -m tests.manual.recording" in PAGES["CONTRIBUTING.md"]
 
 
 @pytest.mark.parametrize("picture", sorted(IMAGES.iterdir()), ids=lambda picture: picture.name)

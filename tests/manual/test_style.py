@@ -10,6 +10,7 @@ from tests.manual.pages import PAGES, prose
 
 MANUAL = [page for page in PAGES if page.startswith("docs/")]
 TESTED = "docs/reference/tested.md"
+MOST_WORDS, MOST_WORDS_IN_A_PAGE, MOST_WORDS_IN_A_CELL = 80_000, 2_500, 30
 
 USUAL_WORDS = {
     "guides/automation": "CI/CD, GitHub Actions",
@@ -20,7 +21,10 @@ USUAL_WORDS = {
     "guides/cluster-sizes": "single-node, scaling",
     "guides/cluster-upgrades": "Kubernetes, upgrade",
     "guides/compose": "Docker Compose",
-    "guides/console": "console",
+    "guides/console": "console, TUI",
+    "guides/console-diagnosis": "diagnosis, debugging",
+    "guides/console-environments": "deployment",
+    "guides/console-objects": "log, GitOps",
     "guides/firewall": "firewall, nftables",
     "guides/from-k9s": "k9s",
     "guides/gateways": "load balancer, virtual IP, IPv6",
@@ -68,6 +72,10 @@ USUAL_WORDS = {
 _TEST_REPORT = re.compile(
     r"\b(never (ran|been run|run on)|not been run|(was|were) (never )?(tried|tested) |ran (by hand|only)|untried)"
 )
+_DIARY = re.compile(
+    r"(?i)\b(in an earlier run|on another day|an hour after one|were available|so far, |for now|we (tried|found|plan)"
+    r"|is planned for|since `[0-9a-f]{7}|issue \d+)"
+)
 
 
 def opening(page: str) -> str:
@@ -90,3 +98,23 @@ def test_the_usual_words_are_in_the_title_or_the_first_sentence(name: str) -> No
 
 def test_only_one_page_says_what_was_tested() -> None:
     assert [page for page in MANUAL if _TEST_REPORT.search(" ".join(prose(page).split()))] == [TESTED]
+
+
+@pytest.mark.parametrize("page", MANUAL)
+def test_no_table_has_a_paragraph_in_a_cell(page: str) -> None:
+    cells = [cell for row in re.findall(r"(?m)^\|.*", prose(page)) for cell in re.split(r"(?<!\\)\|", row)]
+    assert [cell for cell in cells if len(cell.split()) > MOST_WORDS_IN_A_CELL] == []
+
+
+def test_only_a_reference_is_long() -> None:
+    sizes = {page: len(PAGES[page].split()) for page in MANUAL if not page.startswith("docs/reference/")}
+    assert {page: size for page, size in sizes.items() if size > MOST_WORDS_IN_A_PAGE} == {}
+
+
+def test_the_manual_is_short() -> None:
+    """Counted as by `wc -w`, so code and the marks of tables count too."""
+    assert sum(len(PAGES[page].split()) for page in MANUAL) <= MOST_WORDS
+
+
+def test_no_page_is_a_diary() -> None:
+    assert [(page, match[0]) for page in MANUAL for match in _DIARY.finditer(" ".join(prose(page).split()))] == []
