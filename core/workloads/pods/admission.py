@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import time
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
@@ -24,6 +25,9 @@ _FAILED_CALL = re.compile(r'failed calling webhook "([^"]+)".*?"https://([a-z0-9
 
 _SECONDS = 300.0
 _SHOWN = 3
+
+_REPLACING_SECONDS = 20.0
+"""Until a controller has acted on a corrected image, the only pod is the one with the former."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,10 +87,12 @@ class _State:
 
 async def _wait(api: Cluster, webhook: Webhook, seconds: float) -> Sequence[str]:
     """Returns why the webhook is still not ready."""
-    pauses = Backoff(maximum=2)
+    pauses, settled = Backoff(maximum=2), time.monotonic() + _REPLACING_SECONDS
     with awaiting_turn(), counting_down(seconds) as deadline:
         async with watching_pods(api, webhook.namespace):
-            while (state := await _observe(api, webhook)).reasons and not state.is_final and deadline.remaining > 0:
+            while (state := await _observe(api, webhook)).reasons and deadline.remaining > 0:
+                if state.is_final and time.monotonic() > settled:
+                    break
                 await pauses.wait()
     return state.reasons
 
@@ -100,5 +106,5 @@ async def _observe(api: Cluster, webhook: Webhook) -> _State:
     pods = await api.list(paths.pods(webhook.namespace), PodRow, labels=labels)
     if any(map(is_serving, pods)):
         return _State()
-    is_final = bool(pods) and all(unavailable_images([pod]) for pod in pods)
+    is_final = bool(pods) and all(unavailable_images([pod]) and not pod.metadata.deletion_timestamp for pod in pods)
     return _State(unready_reasons(pods)[:_SHOWN] or [f"no pod runs with the labels {labels}"], is_final)
