@@ -7,11 +7,8 @@ from __future__ import annotations
 
 import base64
 import json
-import threading
 from collections.abc import Iterator
-from contextlib import contextmanager
 from dataclasses import dataclass
-from http.client import HTTPException
 from pathlib import Path
 from typing import Any
 
@@ -21,6 +18,7 @@ import yaml
 from tests.kubernetes.authority import Authority, authority_running
 from tests.kubernetes.inventory_machines import Entry, machines
 from tests.kubernetes.lab import Lab, Wire, registry_running
+from tests.kubernetes.miniflux_visitor import no_request_fails
 from tests.kubernetes.probes import curl
 from tests.mirror import store
 
@@ -84,28 +82,6 @@ class Site:
         return {category["title"] for category in self.api("categories")}
 
 
-@contextmanager
-def no_request_fails(site: Site) -> Iterator[None]:
-    """Ask for the login page, which needs the database, ten times a second."""
-    done, outcomes = threading.Event(), list[str]()
-
-    def visit() -> None:
-        while not done.wait(0.1):
-            try:
-                outcomes.append("" if "Miniflux" in site.authority.fetch(HOST, site.address) else "another page")
-            except (OSError, HTTPException) as error:
-                outcomes.append(repr(error))
-
-    (visitor := threading.Thread(target=visit)).start()
-    try:
-        yield
-    finally:
-        done.set()
-        visitor.join()
-    print(f"{len(outcomes)} requests")
-    assert set(outcomes) == {""}
-
-
 @pytest.fixture(scope="module")
 def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
     folder = tmp_path_factory.mktemp(OWNER)
@@ -140,7 +116,7 @@ def test_a_version_with_files_and_a_user_costs_no_request(site: Site) -> None:
         "capabilities": {"drop": ["ALL"], "add": ["KILL"]},
         "working_directory": "/tmp",
     }
-    with no_request_fails(site):
+    with no_request_fails(site.authority, HOST, site.address):
         site.up(files=files, shared_memory="96Mi", grace_period=45, **process)
     script = (
         "/opt/hello; cat /run/secrets/key; id -u; id -g; pwd; grep CapBnd /proc/1/status; grep /dev/shm /proc/mounts"
@@ -151,7 +127,7 @@ def test_a_version_with_files_and_a_user_costs_no_request(site: Site) -> None:
 
 
 def test_a_mistyped_tag_costs_no_request(site: Site) -> None:
-    with no_request_fails(site):
+    with no_request_fails(site.authority, HOST, site.address):
         assert "miniflux:2.33" in site.up(code=1, image="miniflux/miniflux:2.33")
         site.up()
     assert "Before" in site.categories()

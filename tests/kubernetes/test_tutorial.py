@@ -11,11 +11,8 @@ import shutil
 import socket
 import subprocess
 import sys
-import threading
 from collections.abc import Iterator
-from contextlib import contextmanager
 from dataclasses import dataclass
-from http.client import HTTPException
 from pathlib import Path
 from typing import Any
 
@@ -24,6 +21,7 @@ import pytest
 from tests.kubernetes.authority import Authority, authority_running
 from tests.kubernetes.inventory_machines import Entry, cut_power, machines
 from tests.kubernetes.lab import Lab, Wire, registry_running
+from tests.kubernetes.miniflux_visitor import no_request_fails
 from tests.kubernetes.reader import Reader
 from tests.manual.pages import ROOT
 from tests.mirror import miniflux_releases
@@ -82,29 +80,6 @@ class Site:
     def state(self) -> tuple[str, set[str]]:
         """The version that answers, and the categories that were added."""
         return self.api("version")["version"], {category["title"] for category in self.api("categories")} - {"All"}
-
-
-@contextmanager
-def no_request_fails(site: Site) -> Iterator[None]:
-    """Ask for the login page, which needs the database, five times a second."""
-    done, outcomes = threading.Event(), list[str]()
-
-    def visit() -> None:
-        while not done.wait(0.2):
-            try:
-                outcomes.append("" if "Miniflux" in site.authority.fetch(HOST, site.address) else "another page")
-            except (OSError, HTTPException) as error:
-                outcomes.append(repr(error))
-
-    (visitor := threading.Thread(target=visit)).start()
-    try:
-        yield
-    finally:
-        done.set()
-        visitor.join()
-    print(f"{len(outcomes)} requests")
-    assert [outcome for outcome in outcomes if outcome] == []
-    assert outcomes
 
 
 def home_with_logins(home: Path, entries: dict[str, Entry]) -> Path:
@@ -172,7 +147,7 @@ def test_it_answers_over_https_and_its_database_does_not(site: Site) -> None:
 
 def test_a_new_version_costs_no_request(site: Site) -> None:
     site.reader.edit(DOCUMENT)
-    with no_request_fails(site):
+    with no_request_fails(site.authority, HOST, site.address):
         site.reader.run()
     site.reader.compare()
     assert site.state() == ("2.3.6", {"First"})
@@ -180,7 +155,7 @@ def test_a_new_version_costs_no_request(site: Site) -> None:
 
 def test_a_bad_one_costs_no_request(site: Site) -> None:
     site.reader.edit(DOCUMENT)
-    with no_request_fails(site):
+    with no_request_fails(site.authority, HOST, site.address):
         site.reader.run(code=1)
         site.reader.compare()
         site.reader.edit(DOCUMENT)
