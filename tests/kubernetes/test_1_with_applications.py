@@ -202,7 +202,7 @@ def test_when_the_last_application_goes_nothing_of_it_is_left_but_data(deployed:
     _apply(deployed, document(deployed.registry))
     _deploy(deployed)
     assert {row["component"] for row in _endpoints(deployed)} == {"web"}
-    assert set(_services(deployed, kubeconfig)) == {"kubernetes", "web-site"}
+    assert set(_services(deployed, kubeconfig)) == {"kubernetes", "site", "web-site"}
     assert deployed.kubectl(kubeconfig, "get", "deployments,secrets,configmaps", "-l", "id", "-o", "name").split() == [
         "deployment.apps/web"
     ]

@@ -42,7 +42,7 @@ def test_containerd_adds_a_drop_in_to_our_settings(tmp_path: Path, version: int,
 def entry_point_flags(port: int) -> list[str]:
     """The add-on's flags for plain HTTP, on a port of loopback."""
     values = {"name": "ingress", "default": True, "digest": "", "gateway_sources": "10.244.0.0/16", "image": str}
-    objects = yaml.safe_load_all(render("addon-ingress.yaml.j2", redirect=False, replicas=1, **values))
+    objects = yaml.safe_load_all(render("addon-ingress.yaml.j2", redirect=False, replicas=1, features=(), **values))
     (pod,) = (item["spec"]["template"]["spec"] for item in objects if item["kind"] == "Deployment")
     flags = (flag for flag in pod["containers"][0]["args"] if flag.startswith(("--entryPoints.web.", "--global.")))
     return [flag.replace("=:8000", f"=127.0.0.1:{port}") for flag in flags]
