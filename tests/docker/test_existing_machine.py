@@ -15,7 +15,7 @@ from core.support.errors import Refusal
 from tests.docker.conftest import DockerLab
 from tests.kubernetes.inventory_machines import Entry, machines
 
-SITE = {"name": "site", "image": "nginx:1.29", "ports": [{"port": 8080, "scope": "public"}]}
+SITE = {"name": "site", "image": "nginx:1.29", "ports": [{"port": 80, "scope": "public", "published": 8080}]}
 
 AS_DOCKER_CE = """
 set -e; cd /tmp; export DEBIAN_FRONTEND=noninteractive
