@@ -13,6 +13,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
+DEFAULT_CACHE = Path.home() / ".cache" / "gondolier-tests"
+"""Read once, since a test may give the product another HOME."""
 
 
 def versions() -> dict[str, str]:
@@ -24,7 +26,7 @@ def versions() -> dict[str, str]:
 def cache() -> Path:
     """Return the cache folder, which is outside the repository and survives test runs."""
     named = os.environ.get("GONDOLIER_TEST_CACHE")
-    return Path(named) if named else Path.home() / ".cache" / "gondolier-tests"
+    return Path(named) if named else DEFAULT_CACHE
 
 
 def mirror() -> Path:
