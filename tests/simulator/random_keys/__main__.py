@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import gc
 import os
+import string
 import sys
 import traceback
 from collections.abc import Sequence
@@ -14,7 +15,6 @@ from random import Random
 from typing import Any
 
 from textual.events import Key
-from textual.keys import key_to_character
 from textual.pilot import Pilot
 
 from core.simulator.client import Client
@@ -44,6 +44,9 @@ _FAULTS: Sequence[dict[str, Any]] = (
     {"kind": "etcd-member-down", "machine": "kube-2", "duration": 10},
 )
 _DEATH = {"kind": "machine-vanished", "machine": "kube-3"}
+
+_CHARACTERS = {key_name(character): character for character in f"{string.punctuation} "}
+"""Textual's `key_to_character` lacks `+`, `-`, `/` and `_`, and a prompt passes on a key without a character."""
 
 _ROUND = 100
 """Keys after which Escape must lead home, and something breaks."""
@@ -98,7 +101,7 @@ class Session:
         """Send keys as a terminal does; before a pause, the console catches up."""
         app = self._app
         for key in keys:
-            app.post_message(Key(key_name(key), key if len(key) == 1 else key_to_character(key)))
+            app.post_message(Key(key_name(key), key if len(key) == 1 else _CHARACTERS.get(key)))
         async with asyncio.timeout(_STALL_SECONDS):
             while pause and app.is_running and (app.message_queue_size or app._typed or app._settling):
                 await asyncio.sleep(0.005)
