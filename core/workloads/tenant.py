@@ -101,6 +101,10 @@ class Tenant:
         """Whether an object was created for any KubernetesManifest of this environment."""
         return self.owns(labels) and labels.get(MANIFEST, BY_HAND) != BY_HAND
 
+    def owns_alias(self, labels: Labels) -> bool:
+        """Whether a Service is the plain name of an application of this environment."""
+        return self.owns(labels) and ID in labels and labels.get(SCOPE) == ALIAS and MANIFEST not in labels
+
     def owned_by(self, component: str) -> OwnershipCheck:
         """A check whether an object was created for this component."""
         return lambda labels: self.owns(labels) and labels.get(ID) == component

@@ -53,7 +53,10 @@ def network(hosts: list[Entry]) -> Iterator[ClosedNetwork]:
 
 @pytest.fixture(scope="module")
 def chart(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Component]:
-    """A release whose repository is outside the closed network, and whose image nothing else in the cluster has."""
+    """A release whose repository is outside the closed network, and whose image nothing else in the cluster has.
+
+    Its Service has the name of the application in the pod before it, and takes that name.
+    """
     folder = tmp_path_factory.mktemp("charts")
     subprocess.run(["helm", "create", folder / "site"], check=True, capture_output=True)
     with repository(folder, folder / "site") as url:

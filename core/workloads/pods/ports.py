@@ -14,7 +14,7 @@ from core.model.schema.pod import KubernetesPod
 from core.model.schema.scope import Protocol, Scope
 from core.support.errors import Refusal
 from core.workloads.pods.rendering import NOT_PUBLISHED, Manifest, has_service, service_name, with_digest
-from core.workloads.tenant import ALIAS, APPLICATION, ID, MANIFEST, SCOPE, SOLE_TENANT, Tenant
+from core.workloads.tenant import APPLICATION, ID, MANIFEST, SCOPE, SOLE_TENANT, Tenant
 
 _PROTOCOLS = {str(protocol): protocol for protocol in Protocol}
 
@@ -57,9 +57,7 @@ def is_application_service(row: ServiceRow, tenant: Tenant = SOLE_TENANT) -> boo
 
 def is_alias(row: ServiceRow, tenant: Tenant = SOLE_TENANT) -> bool:
     """Whether a service is the plain name of an application."""
-    labels = row.metadata.labels
-    is_owned = tenant.owns(labels) and ID in labels and labels.get(SCOPE) == ALIAS and MANIFEST not in labels
-    return is_owned and row.metadata.namespace == tenant.namespace
+    return tenant.owns_alias(row.metadata.labels) and row.metadata.namespace == tenant.namespace
 
 
 def in_namespace(live: Iterable[ServiceRow], tenant: Tenant) -> list[ServiceRow]:

@@ -23,6 +23,7 @@ from core.workloads.manifests.namespaces import is_missing
 from core.workloads.object_reference import ObjectRef
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ingress_guards import ingress_warnings, refuse_open_ingresses
+from core.workloads.releases.aliases import Aliases, alias_warnings, find_aliases, is_about_alias, remove_aliases
 from core.workloads.releases.blind import as_declared, blind_note
 from core.workloads.releases.changes import Upgrade, action_of
 from core.workloads.releases.charts import Charts
@@ -67,6 +68,7 @@ class Installation:
         self._name = release_ref(release, context.tenant)
         self._upgrade: Upgrade | None = None
         self._rivalries: Sequence[str] = ()
+        self._aliases: Aliases = {}
 
     async def probe(self) -> Sequence[Change]:
         installed, live = await self._observe()
@@ -85,7 +87,9 @@ class Installation:
         lacks = not is_in_chart and await is_missing(self._context, namespace)
         if not self._context.is_blind:
             await refuse_open_ingresses(self._context, upgrade.rendered.objects.values())
+        self._aliases = await find_aliases(self._context, upgrade.rendered.objects)
         release, *objects = upgrade.changes()
+        objects[:0] = (Change("delete", f"service {name.name}") for name in self._aliases)
         opens = upgrade.opens(self._context.audience, is_blind=self._context.is_blind)
         return [*([Change("create", str(namespace))] if lacks else []), replace(release, opens=opens), *objects]
 
@@ -104,6 +108,7 @@ class Installation:
             *await self._expected_failure(upgrade),
             *await self._password_warnings(upgrade),
             *annotations,
+            *alias_warnings(self._aliases),
             *self._rivalries,
         ]
 
@@ -123,6 +128,7 @@ class Installation:
             return
         for warning in await self._password_warnings(upgrade):
             report(warning, "warning")
+        await remove_aliases(self._context, self._aliases, report)
         try:
             await run_upgrade(self._context, self._locks, self._release, upgrade, report, description=self._description)
         except Trouble as trouble:
@@ -155,7 +161,7 @@ class Installation:
         Helm cannot check an installation before it has created the chart's definitions, so for that only a conflict
         counts.
         """
-        if (failure := upgrade.rendered.failure) is None:
+        if (failure := upgrade.rendered.failure) is None or is_about_alias(failure, self._aliases):
             return []
         own = has_own_namespace(self._name, upgrade.rendered.objects) and "Namespace" in failure.what
         fix = await handover_fix(self._context, self._name, upgrade.rendered.objects, failure)

@@ -9,7 +9,7 @@ import pytest
 
 from tests.releases import Operator, Part, isolate_helm, manifest, needs_helm, release
 from tests.simulator.applications.conftest import Applications
-from tests.simulator.applications.documents import CLUSTER, document
+from tests.simulator.applications.documents import CLUSTER, application, document, pod, port
 from tests.simulator.home import Home
 
 DOCUMENT = document()
@@ -82,3 +82,28 @@ async def test_a_release_leaves_with_its_claim_and_its_namespace(operator: Opera
     await operator.deploy()
     async with lab.cluster() as cluster:
         assert await cluster.get("/api/v1/namespaces/shop/configmaps/shop") is None
+
+
+async def test_a_charts_service_takes_an_applications_name_and_gives_it_back(
+    operator: Operator, lab: Applications
+) -> None:
+    async def service_type() -> str:
+        service = await lab.object("v1", "services", "redis")
+        assert service
+        return str(service["spec"]["type"])
+
+    cache = pod("cache", application("redis", port(6379, "internal")))
+    service = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "redis"}, "spec": {"ports": [{"port": 1}]}}
+    chart = release(values={"objects": [service]})
+    await operator.deploy(cache, chart)
+    assert await service_type() == "ClusterIP"
+
+    # A new chart beside the pod, a chart in its place, and the upgrade of a chart.
+    for before, after in (([cache], [chart, cache]), ([cache], [chart]), ([release(), cache], [cache, chart])):
+        await operator.deploy(*before)
+        assert await service_type() == "ExternalName"
+        plan = await operator.plan(*after)
+        assert "other pods no longer reach cache/redis as `redis`" in plan
+        assert "fails" not in plan
+        await operator.deploy(*after)
+        assert await service_type() == "ClusterIP"
