@@ -39,10 +39,13 @@ class UndoObserver:
                 yield update
 
     async def _compare_afterwards(self, id: str, *arguments: Any) -> Any:
-        finished = await self._undo(id, *arguments)
+        # The next `+` needs no confirmation, so it could come between the undo and the second copy.
+        async with self._scaling:
+            finished = await self._undo(id, *arguments)
+            before = self._copies.get(id, {})
+            after = await self._read(list(before))
         self._counts["undo"] += 1
-        before = self._copies.get(id, {})
-        for target, now in (await self._read(list(before))).items():
+        for target, now in after.items():
             self._counts["undo compared"] += 1
             if now != before[target]:
                 self._faults.append(f"{target} was {before[target]}, and after its undo is {now}")
@@ -64,5 +67,6 @@ def _declared(text: str) -> Any:
     manifest = yaml.safe_load(text.replace(yaml.safe_load(text)["metadata"].get("uid", "UID"), "UID"))
     for name in ("taints", "volumeName", "claimRef", "ephemeralContainers"):
         manifest.get("spec", {}).pop(name, None)
-    fields = {name: part for name, part in manifest.items() if name not in ("status", "metadata")}
+    # An Event's `eventTime: null` means the same as none.
+    fields = {name: part for name, part in manifest.items() if name not in ("status", "metadata") and part is not None}
     return fields | {"labels": manifest["metadata"].get("labels") or {}}
