@@ -15,7 +15,7 @@ from textual.worker import Worker, get_current_worker
 
 from core.api.backend import ConsoleApi
 from core.api.objects import Target
-from tests.simulator.random_keys.rules import PlanRules, target_fault
+from tests.simulator.random_keys.rules import TINY, PlanRules, target_fault
 from tests.simulator.random_keys.undoing import UndoObserver
 from tests.tui.driving import text_of
 from tui.app import GondolierApp
@@ -39,7 +39,7 @@ class ObservedApp(GondolierApp):
         self._closed_texts: WeakKeyDictionary[Screen[Any], str] = WeakKeyDictionary()
         self._questions: WeakKeyDictionary[Worker[Any], str] = WeakKeyDictionary()
         self._palette_text = ""
-        self._plan_rules = PlanRules(self, lambda: self._questions.get(get_current_worker(), ""), self.faults)
+        self._plan_rules = PlanRules(lambda: self._questions.get(get_current_worker(), ""), self.faults)
         _call_before(self.main.actions, "act", self._check_target)
         _call_before(self.main.actions, "start", self._check_unconfirmed)
         for module in list(sys.modules.values()):
@@ -52,7 +52,7 @@ class ObservedApp(GondolierApp):
     def pop_screen(self) -> AwaitComplete:
         name = type(self.screen).__name__
         self.counts[name] += 1
-        self._closed_texts[self.screen] = _text_of(self.screen)
+        self._closed_texts[self.screen] = _text_of(self.screen) + (TINY if self.size.width < 80 else "")
         if name == "PaletteScreen":
             self._palette_text = self._closed_texts[self.screen]
         return super().pop_screen()

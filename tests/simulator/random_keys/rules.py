@@ -6,7 +6,6 @@ from collections.abc import Awaitable, Callable, Sequence
 from typing import Any
 from weakref import WeakSet
 
-from textual.app import App
 from textual.widget import Widget
 from textual.worker import Worker, get_current_worker
 
@@ -22,6 +21,9 @@ _EDITORS = ("DocumentScreen", "CatalogueScreen", "ConflictScreen")
 """The screens on which a user asks for a draft."""
 
 _NO_PLAN = "Whatitwoulddoisunknown"
+
+TINY = "(in a tiny terminal)"
+"""Ends the text of a question whose phrases may be shortened. The terminal may be wider again when the run starts."""
 
 
 def _is_shown(widget: Widget) -> bool:
@@ -54,8 +56,8 @@ class PlanRules:
     `asked` returns the text, without white space, of the questions that the calling work has shown.
     """
 
-    def __init__(self, app: App[None], asked: Callable[[], str], faults: list[str]) -> None:
-        self._app, self._asked, self._faults = app, asked, faults
+    def __init__(self, asked: Callable[[], str], faults: list[str]) -> None:
+        self._asked, self._faults = asked, faults
         self._plans: dict[tuple[str, ...], list[tuple[Sequence[PlanStep], str]]] = {}
         self._saved: WeakSet[Worker[Any]] = WeakSet()
         self._edited: WeakSet[Worker[Any]] = WeakSet()
@@ -112,9 +114,7 @@ class PlanRules:
     def _require_summary(self, order: tuple[str, ...], document: str) -> None:
         asked = self._asked()
         plans = (steps for steps, planned in self._plans.get(order, ()) if planned == document)
-        # A tiny terminal shortens the phrases.
-        is_tiny = self._app.size.width < 80
-        if _NO_PLAN not in asked and not any(is_tiny or _is_summarized(steps, asked) for steps in plans):
+        if _NO_PLAN not in asked and not any(TINY in asked or _is_summarized(steps, asked) for steps in plans):
             self._faults.append(f"the run {order} started without the summary of its plan, after: {asked!r}")
 
 
