@@ -23,7 +23,9 @@ from core.kube.client.api import Cluster, Object
 from core.kube.objects.editing import path_of, secret_values
 from core.kube.objects.relations import VOLUME
 from core.kube.tables.kinds import CLAIM, CONFIG_MAP, CRON_JOB, DEPLOYMENT, JOB, NAMESPACE, NODE, POD, SECRET, SERVICE
-from core.support.errors import Refusal
+from core.kube.writes.sending import send
+from core.operations.undo import undoing
+from core.support.errors import Refusal, Trouble
 from tests.simulator.live.sample_objects import DEFINITION, POD_SPEC, create, define, deployment
 from tests.simulator.live.targeting import Guard
 from tests.simulator.live.world import ALPHA
@@ -200,6 +202,22 @@ class TestUndo:
         with pytest.raises(Refusal, match="changed since"):
             await backend.undo.perform(kept)
         assert [await read(cluster, target) for target in targets] == now
+
+    async def test_a_scaling_during_an_undo_is_not_overwritten(
+        self, backend: Backend, cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+    ) -> None:
+        target = await create(cluster, DEPLOYMENT, "contested", spec=deployment("contested"))
+        kept = await act(backend, "scale-up", target)
+
+        async def scale_first(*arguments: Any) -> Any:
+            monkeypatch.setattr(undoing, "send", send)
+            await act(backend, "scale-up", target)
+            return await send(*arguments)
+
+        monkeypatch.setattr(undoing, "send", scale_first)
+        with pytest.raises(Trouble, match=r"changed since.*spec\.replicas"):
+            await backend.undo.perform(kept)
+        assert (await read(cluster, target))["spec"]["replicas"] == 3
 
     async def test_a_namesake_is_left_alone(self, backend: Backend, cluster: Cluster) -> None:
         target = await create(cluster, CONFIG_MAP, "namesake")
