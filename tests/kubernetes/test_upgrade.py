@@ -19,9 +19,10 @@ from core.cluster.encryption.snapshot_label import read_label
 from tests.kubernetes.lab import Lab, Wire, document, public_url
 from tests.kubernetes.steady_requests import Requests
 from tests.mirror import images, registry, store
-from tests.mirror.build import BY_HAND, programs_of
+from tests.mirror.build import programs_of
+from tests.mirror.components import COMPONENTS, OTHER_MINORS
 
-MISSING = [name for name in sorted(BY_HAND) if not programs_of(name).exists()]
+MISSING = [name for name in COMPONENTS if name.endswith(OTHER_MINORS) and not programs_of(name).exists()]
 
 pytestmark = [
     pytest.mark.long,
