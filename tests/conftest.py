@@ -25,6 +25,8 @@ pytest.register_assert_rewrite(
     "tests.kubernetes.ledger_backups",
     "tests.outliving",
     "tests.simulator.deployments.inventory_site",
+    "tests.simulator.live.applying",
+    "tests.simulator.live.undoing",
     "tests.simulator.machines.local_trees",
     "tests.simulator.volumes.moving_claims",
     "tests.tui.documents.forms",

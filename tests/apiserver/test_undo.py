@@ -12,8 +12,9 @@ from core.backend import Backend
 from core.kube.client.api import Cluster
 from core.store.store import Store
 from tests.apiserver.servers import running
+from tests.simulator.live.applying import TestApply
 from tests.simulator.live.targeting import guarding
-from tests.simulator.live.undoing import TestApply, TestSecrets, TestUndo
+from tests.simulator.live.undoing import TestSecrets, TestUndo
 from tests.simulator.live.world import SingleConnection
 
 __all__ = ["TestApply", "TestSecrets", "TestUndo"]

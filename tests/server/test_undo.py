@@ -9,7 +9,8 @@ from core.api.operations import JournalQuery
 from core.kube.tables.kinds import CONFIG_MAP, DEPLOYMENT, NODE, SECRET
 from core.support.errors import Refusal
 from tests.server.serving import Server, backend_of
-from tests.simulator.live.undoing import act, apply, config_map
+from tests.simulator.live.applying import apply, config_map
+from tests.simulator.live.undoing import act
 from tests.simulator.live.world import ALPHA
 
 WEB = Target(ALPHA, DEPLOYMENT, "web", "default")

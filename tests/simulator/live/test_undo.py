@@ -6,8 +6,9 @@ import pytest
 
 from core.backend import Backend
 from core.kube.client.api import Cluster
+from tests.simulator.live.applying import TestApply
 from tests.simulator.live.targeting import guarding
-from tests.simulator.live.undoing import TestApply, TestSecrets, TestUndo
+from tests.simulator.live.undoing import TestSecrets, TestUndo
 from tests.simulator.live.world import World
 
 __all__ = ["TestApply", "TestSecrets", "TestUndo"]
