@@ -12,13 +12,15 @@ from traceback import format_exc
 from typing import Any
 
 from rich.text import Text
+from textual._compositor import Compositor, CompositorMap, ReflowResult
 from textual._xterm_parser import XTermParser
 from textual.app import App
 from textual.binding import Binding, BindingsMap
 from textual.dom import DOMNode
 from textual.drivers.linux_driver import LinuxDriver
+from textual.geometry import Size
 from textual.message import Message
-from textual.screen import Screen
+from textual.screen import Screen, ScreenResultType
 from textual.strip import Strip
 from textual.timer import Timer, TimerCallback
 from textual.widget import Widget
@@ -63,7 +65,35 @@ def render_screen(screen: Screen[Any]) -> list[Strip]:
     return [Strip.join(chops.values()) for chops in compositor._render_chops(compositor.size.region, lambda y: True)]
 
 
-class HoldableScreen(Screen[None], inherit_bindings=False):
+class _ComparingCompositor(Compositor):
+    """Compares each layout with the previous one, to find what has to be painted.
+
+    Textual compares it with a map that a question for a widget's size may have renewed meanwhile, and then misses
+    what has appeared or moved (Textual 8.2, `Compositor.full_map` and `reflow`).
+    """
+
+    _previous_layout: CompositorMap | None = None
+
+    def reflow(self, parent: Widget, size: Size) -> ReflowResult:
+        self._full_map = self._previous_layout or {}
+        result = super().reflow(parent, size)
+        self._previous_layout = self._full_map
+        return result
+
+    def clear(self) -> None:
+        super().clear()
+        self._previous_layout = None
+
+
+class ConsoleScreen(Screen[ScreenResultType], inherit_bindings=False):
+    """The base class of all screens, which paints every change of the layout."""
+
+    def __init__(self, name: str | None = None, id: str | None = None, classes: str | None = None) -> None:
+        super().__init__(name, id, classes)
+        self._compositor = _ComparingCompositor()
+
+
+class HoldableScreen(ConsoleScreen[None], inherit_bindings=False):
     """A screen that can skip frames; in `App.batch_update`, Textual still paints after a layout and discards that."""
 
     holds_frames = False

@@ -16,20 +16,24 @@ from pathlib import Path
 from typing import Any, ClassVar, cast
 
 import pytest
+from rich.segment import Segment
 from textual.app import App, ComposeResult
 from textual.binding import BindingType
+from textual.containers import Vertical
 from textual.drivers import web_driver
 from textual.events import Key
 from textual.geometry import Size
 from textual.reactive import Reactive
-from textual.screen import ModalScreen
+from textual.screen import ModalScreen, Screen
 from textual.scroll_view import ScrollView
+from textual.strip import Strip
 from textual.widgets import Static
 
 import tui
 from tui import textual_internals
 from tui.key_names import key_name
 from tui.textual_internals import (
+    ConsoleScreen,
     HoldableScreen,
     InputParser,
     TerminalDriver,
@@ -40,6 +44,7 @@ from tui.textual_internals import (
     set_web_parser,
     update_scrollbars,
 )
+from tui.widgets.dialog import Dialog, StackedScreen
 
 # No other module
 
@@ -86,6 +91,8 @@ def test_no_other_class_uses_or_overrides_a_private_member_of_textual() -> None:
     assert shared_names == {
         f"{textual_internals.__name__}.{name}"
         for name in (
+            "_ComparingCompositor._full_map",
+            "ConsoleScreen._compositor",
             "DiscreetApp._fatal_error",
             "HoldableScreen._compositor",
             "HoldableScreen._compositor_refresh",
@@ -179,6 +186,40 @@ async def test_what_changes_while_frames_are_held_is_painted_as_one(monkeypatch:
         [text] = (frame.render_segments(app.console) for frame in frames)
         assert "changed" in text
         assert "added" in text
+
+
+def test_every_screen_is_a_console_screen() -> None:
+    assert [cls for cls in console_classes() if issubclass(cls, Screen) and not issubclass(cls, ConsoleScreen)] == []
+
+
+class Greeting(ScrollView):
+    """A line that is hidden at first, like the console's notices."""
+
+    DEFAULT_CSS = "Greeting { display: none; height: 1; }"
+
+    def render_line(self, y: int) -> Strip:
+        return Strip([Segment("hello", self.rich_style)]).adjust_cell_length(self.size.width, self.rich_style)
+
+
+@pytest.mark.parametrize("base", [HoldableScreen, StackedScreen, Dialog])
+async def test_a_widget_that_is_measured_before_its_layout_is_painted(
+    base: type[Screen[None]], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    app, screen, greeting, unseen, frames = Sample(), base(), Greeting(), Static(), list[Any]()
+    pane = Vertical(unseen)
+    pane.display = False
+    async with app.run_test() as pilot:
+        await app.push_screen(screen)
+        await screen.mount(pane, Static("above"), greeting)
+        await pilot.pause()
+        # A hidden widget's change makes Textual arrange all widgets at the next question for a size.
+        unseen.update("changed")
+        await pilot.pause()
+        monkeypatch.setattr(app, "_display", lambda _, frame: frames.append(frame))
+        greeting.display = True
+        assert greeting.size.height == 1
+        await pilot.pause()
+        assert any("hello" in frame.render_segments(app.console) for frame in frames if frame)
 
 
 def test_characters_have_the_names_that_the_parser_reports() -> None:

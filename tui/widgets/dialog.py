@@ -12,13 +12,13 @@ from textual.await_complete import AwaitComplete
 from textual.color import Color
 from textual.events import Resize, ScreenResume
 from textual.geometry import Region, Size
-from textual.screen import ModalScreen, Screen, ScreenResultType
+from textual.screen import ModalScreen, ScreenResultType
 from textual.strip import Strip
 
-from tui.textual_internals import render_screen
+from tui.textual_internals import ConsoleScreen, render_screen
 
 
-class StackedScreen(Screen[ScreenResultType], inherit_bindings=False):
+class StackedScreen(ConsoleScreen[ScreenResultType], inherit_bindings=False):
     """A screen that closes only itself, and once; Textual's `dismiss` closes whichever screen is on top."""
 
     _closing_later: Callable[[], object] | None = None
