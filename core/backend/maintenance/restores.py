@@ -59,7 +59,7 @@ from core.environment.restore.checks import (
     restore_losses,
     restore_targets,
 )
-from core.environment.restore.empty_volumes import empty_volume_losses
+from core.environment.restore.empty_volumes import empty_volume_losses, recovery_losses
 from core.environment.restore.rollback import former_document, record_former_versions, rolled_back, version_changes
 from core.environment.restore.stages import prepare_restores, recovery_stages, requested_restore_stages, restore_stages
 from core.operations.journaling import OpenEntry
@@ -276,7 +276,8 @@ class Restores:
             await preflight(context)
             away = ", ".join(await lost_voters(cluster)) or "none"
             text = f"unreachable: {away}; changes that only they had are lost, usually the last few writes"
-            yield context, await self._consent(environment, [Loss("cluster", name, text)], accepted)
+            losses = [Loss("cluster", name, text), *await recovery_losses(context)]
+            yield context, await self._consent(environment, losses, accepted)
 
     async def _consent(self, environment: str, losses: Sequence[Loss], accepted: Collection[str]) -> Consent:
         names = accepted if is_protected(self._store, environment) else [loss.name for loss in losses]

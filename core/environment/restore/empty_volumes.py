@@ -1,4 +1,4 @@
-"""The volumes that start empty after a restore, because neither its file nor a machine has their data."""
+"""The volumes that start empty after a restore or a recovery, because neither a file nor a machine has their data."""
 
 from __future__ import annotations
 
@@ -54,6 +54,36 @@ async def empty_volume_losses(
 def _loss(volume: Volume, *, is_saved: bool) -> Loss:
     in_file = "its data in the file is not restored" if is_saved else "the file does not have its data"
     return Loss(volume.loss_kind, volume.path, f"{volume.own_title} starts empty: {in_file}, and no machine has it")
+
+
+async def recovery_losses(context: EnvironmentContext) -> list[Loss]:
+    """The losses with the machines that a recovery creates again, in every component of an observed environment."""
+    losses: list[Loss] = []
+    for component in (*context.clusters, *context.hosts):
+        if gone := [name for name in _application_machines(context, component) if _is_gone(context, name)]:
+            losses += await _losses_with(context, component, gone)
+    return losses
+
+
+def _is_gone(context: EnvironmentContext, machine: str) -> bool:
+    record = context.store.machines.get(context.name, machine)
+    return record is not None and bool(record.cloud_id) and not is_usable(context.machines.get(machine))
+
+
+async def _losses_with(context: EnvironmentContext, component: str, machines: Sequence[str]) -> list[Loss]:
+    paths = [_loss_with_machine(each) for each in _declared_paths(context, component, machines)]
+    if component in context.hosts:
+        return [*paths, *(_loss_with_machine(each.volume) for each in declared_data(context, component))]
+    data, trouble = await present_data(context, component)
+    if trouble:
+        text = f"any claim with its data on {', '.join(machines)} starts empty; only the run can name them"
+        return [*paths, Loss("unknown", f"{component}/claims", text)]
+    claims = (each.volume for each in data if each.volume.kind == "claim" and each.volume.machine in machines)
+    return [*paths, *map(_loss_with_machine, claims)]
+
+
+def _loss_with_machine(volume: Volume) -> Loss:
+    return Loss(volume.loss_kind, volume.path, f"{volume.own_title} starts empty: {volume.machine} is gone")
 
 
 def _listed(source: RestoreSource) -> Mapping[str, list[Volume]]:
@@ -125,11 +155,15 @@ async def _missing_docker_volumes(context: EnvironmentContext, host: HostContext
 def _possible_paths(context: EnvironmentContext, source: RestoreSource, component: str) -> list[Volume]:
     """For a file that does not say what data there was: the declared paths that it lacks, on machines that are gone."""
     restored = {volume.directory for volume in source.volumes if volume.component == component}
+    gone = [name for name in _application_machines(context, component) if not is_usable(context.machines.get(name))]
+    return [each for each in _declared_paths(context, component, gone) if each.directory not in restored]
+
+
+def _declared_paths(context: EnvironmentContext, component: str, machines: Sequence[str]) -> list[Volume]:
     return [
         host_path_volume(component, machine, path, on_docker_host=component in context.hosts)
-        for machine in _application_machines(context, component)
+        for machine in machines
         for path in data_paths(declared_host_paths(context.environment, component))
-        if path not in restored and not is_usable(context.machines.get(machine))
     ]
 
 
