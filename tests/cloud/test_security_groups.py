@@ -103,7 +103,8 @@ class Site:
 
     def ports(self) -> set[int]:
         """All that a machine or a Service might answer on."""
-        node_ports = (port.get("nodePort") for item in self.items("services", "-A") for port in item["spec"]["ports"])
+        services = (item["spec"] for item in self.items("services", "-A"))
+        node_ports = (port.get("nodePort") for service in services for port in service.get("ports", ()))
         return listening("".join(self.run(node, "ss", "-Hltn") for node in self.nodes)) | set(filter(None, node_ports))
 
 
