@@ -10,6 +10,7 @@ from core.api.status import LIVE_RUN, EnvironmentStatus
 from core.api.team.errors import failure_of
 from core.cluster.agent.gondolier_alarms.window import Alarms, Fault, News
 from core.engine.lock import live_holder
+from core.environment.visits.pace import PAUSE
 from core.server.access.callers import SERVER
 from core.server.faults import faults_of
 from core.server.service import Service
@@ -27,12 +28,13 @@ class Runs:
         self._service, self._clock = service, clock
         self._last_seen: dict[str, float] = {}
 
-    def is_at_rest(self, status: EnvironmentStatus) -> bool:
-        """Whether the status is of a deployed environment, and was taken after its last run was seen. Blocking."""
+    def is_at_rest(self, status: EnvironmentStatus, margin: float = 0) -> bool:
+        """Whether the environment is deployed, and its last run was seen `margin` s before the status. Blocking."""
         name = status.environment
         if live_holder(self._service.store, name) is not None:
             self._last_seen[name] = self._clock()
-        return status.deployed and status.status not in LIVE_RUN and status.taken > self._last_seen.get(name, 0)
+        is_later = status.taken > self._last_seen.get(name, 0) + margin
+        return status.deployed and status.status not in LIVE_RUN and is_later
 
 
 class Incidents:
@@ -47,7 +49,8 @@ class Incidents:
         deployed = {name for name, status in statuses.items() if status.deployed}
         self._alarms = {name: alarms for name, alarms in self._alarms.items() if name in deployed}
         for name, status in statuses.items():
-            if self._runs.is_at_rest(status):
+            # A status repeats the answers to requests for that long, also those that a run has caused.
+            if self._runs.is_at_rest(status, margin=PAUSE):
                 self._look(name, faults_of(status))
             elif name in self._alarms:
                 self._alarms[name].interrupt()
