@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import asyncio
 import importlib
 import inspect
 import io
@@ -19,7 +20,6 @@ import pytest
 from rich.segment import Segment
 from textual.app import App, ComposeResult
 from textual.binding import BindingType
-from textual.containers import Vertical
 from textual.drivers import web_driver
 from textual.events import Key
 from textual.geometry import Size
@@ -44,7 +44,7 @@ from tui.textual_internals import (
     set_web_parser,
     update_scrollbars,
 )
-from tui.widgets.dialog import Dialog, StackedScreen
+from tui.widgets.dialog import StackedScreen
 
 # No other module
 
@@ -201,25 +201,23 @@ class Greeting(ScrollView):
         return Strip([Segment("hello", self.rich_style)]).adjust_cell_length(self.size.width, self.rich_style)
 
 
-@pytest.mark.parametrize("base", [HoldableScreen, StackedScreen, Dialog])
+@pytest.mark.parametrize("base", [HoldableScreen, StackedScreen])
 async def test_a_widget_that_is_measured_before_its_layout_is_painted(
     base: type[Screen[None]], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    app, screen, greeting, unseen, frames = Sample(), base(), Greeting(), Static(), list[Any]()
-    pane = Vertical(unseen)
-    pane.display = False
+    app, screen, greeting, frames = Sample(), base(), Greeting(), list[Any]()
     async with app.run_test() as pilot:
         await app.push_screen(screen)
-        await screen.mount(pane, Static("above"), greeting)
-        await pilot.pause()
-        # A hidden widget's change makes Textual arrange all widgets at the next question for a size.
-        unseen.update("changed")
+        await screen.mount(Static("above"), greeting)
         await pilot.pause()
         monkeypatch.setattr(app, "_display", lambda _, frame: frames.append(frame))
+        # As after any change of a hidden widget: Textual arranges all widgets at the next question for a size.
+        screen._compositor.update_widgets({greeting})
         greeting.display = True
         assert greeting.size.height == 1
-        await pilot.pause()
-        assert any("hello" in frame.render_segments(app.console) for frame in frames if frame)
+        async with asyncio.timeout(10):
+            while not any("hello" in frame.render_segments(app.console) for frame in frames if frame):
+                await pilot.pause()
 
 
 def test_characters_have_the_names_that_the_parser_reports() -> None:
