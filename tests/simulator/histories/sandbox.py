@@ -33,6 +33,7 @@ _RECORDS = {
 
 _BOOKKEEPING = ("gondolier.db", "simulator/", "logs/", "run/")
 _INSTALLED = ("/etc/", "/usr/", "/opt/")
+_LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,7 +63,7 @@ class Sandbox:
         with Store(self.home) as store:
             record, own = store.environments.get("lab"), draft_of(store, "lab") if draft else None
         text = own.document if own else record and record.document
-        return yaml.safe_load(text) if text else None
+        return yaml.load(text, _LOADER) if text else None
 
     def has_failed_deployment(self) -> bool:
         """Whether the last run was a deployment that did not succeed."""

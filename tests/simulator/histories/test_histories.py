@@ -193,6 +193,7 @@ def test_host_paths_in_scheduled_backups(begin_with_bucket: Begin) -> None:
         history.repair()
         history.change("one machine", "rename the host's machine", None)
         history.save_by_machines(None, "destroy")
+        history.restore("snapshot", 0, False, None)
         history.nothing_is_lost_unannounced()
     finally:
         history.sandbox.stop()
