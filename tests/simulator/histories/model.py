@@ -5,7 +5,7 @@ from __future__ import annotations
 import itertools
 from collections.abc import Collection, Iterable, Mapping
 
-from tests.simulator.histories.canaries import CANARIES, Canary
+from tests.simulator.histories.canaries import CANARIES, SECRET, Canary
 
 EMPTY = ""
 
@@ -20,6 +20,7 @@ class Model:
         self.expected: dict[Canary, frozenset[str]] = dict.fromkeys(CANARIES, frozenset({EMPTY}))
         self.struck: set[Canary] = set()
         self.saved: dict[str, Expected] = {}
+        self._packed: set[str] = set()
         self._written = 0
         self._ever = dict(self.expected)
 
@@ -56,6 +57,13 @@ class Model:
         self.save(name, canaries)
         gaps = {canary: self._ever[canary] for canary, values in self.saved[name].items() if EMPTY in values}
         self.saved[name] = {**self.saved[name], **gaps}
+        self._packed.add(name)
+
+    def unpacked(self, name: str, new_snapshots: Collection[str]) -> None:
+        """The snapshot in a machine's backup comes into the home with its first restore, before the one for undoing."""
+        if new_snapshots and name in self._packed:
+            self._packed.remove(name)
+            self.saved[min(new_snapshots)] = {SECRET: self.saved[name][SECRET]}
 
     def restored(self, name: str, omitted: Collection[Canary]) -> None:
         """The canaries in a file have gone back to it, except those whose component is not deployed.

@@ -231,9 +231,7 @@ class Operator:
         words = ["restore", str(file), "--yes", *(["--roll-back"] if roll_back else [])]
         known = {*self.model.saved}
         result = self.go_back(*words, kill_at=kill_at, replaced=saved.keys())
-        if deployed is None:
-            # With its environment, a backup brings its snapshots into the home.
-            self.model.saved |= {name: {SECRET: saved[SECRET]} for name in self.model.saved.keys() - known}
+        self.model.unpacked(file.name, self.model.saved.keys() - known)
         if certain and kill_at is None and _NEWER not in result.stderr:
             assert result.code == 0, f"{file.name} does not restore:\n{result.output}"
         if result.code == 0:

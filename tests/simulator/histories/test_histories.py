@@ -193,7 +193,19 @@ def test_host_paths_in_scheduled_backups(begin_with_bucket: Begin) -> None:
         history.repair()
         history.change("one machine", "rename the host's machine", None)
         history.save_by_machines(None, "destroy")
-        history.restore("snapshot", 0, False, None)
         history.nothing_is_lost_unannounced()
     finally:
         history.sandbox.stop()
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("then", ["restore", "destroy"])
+@needs_store
+@needs_restic
+def test_the_snapshot_of_a_scheduled_backup_restores_by_itself(begin_with_bucket: Begin, then: str) -> None:
+    """The end of a history restores every snapshot in the home."""
+    history = begin_with_bucket()
+    try:
+        history.save_by_machines(None, then)
+    finally:
+        history.teardown()
