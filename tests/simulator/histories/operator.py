@@ -7,11 +7,13 @@ import re
 import subprocess
 from collections.abc import Collection, Sequence
 from itertools import product
+from pathlib import Path
 
 import yaml
 
 from core.actions.declared import ROLLBACK
 from core.store.buckets.path import Location, location
+from core.support.scratch import is_scratch
 from tests.releases import write_files
 from tests.simulator.histories import commands, server
 from tests.simulator.histories.canaries import CANARIES, SECRET, VOLUMES, Canary, exchange, read_revisions, read_secret
@@ -92,7 +94,9 @@ class Operator:
 
     def _check_untouched(self, before: dict[str, object], result: Result) -> None:
         after = self.sandbox.state()
-        changed = sorted(name for name in before.keys() | after.keys() if before.get(name) != after.get(name))
+        # Any command may clear away what a killed one was writing.
+        names = after.keys() | {name for name in before if not is_scratch(Path(name))}
+        changed = sorted(name for name in names if before.get(name) != after.get(name))
         assert not changed, f"it has changed {changed}:\n{result.output}"
 
     def apply(self, document: Object) -> Result:
