@@ -26,8 +26,13 @@ def measure_tree(lines: Sequence[TreeLine]) -> TreeWidths:
     ends = [(line, min(_indent(line) + cells(line.name) + 1, _LAST_NOTE_COLUMN)) for line in lines]
     notes = max((end for line, end in ends if line.note), default=0)
     needed = max((end + (cells(line.note) + 1 if _tells(line) else 0) for line, end in ends), default=0)
-    full = ((notes + cells(line.note) if line.note else end) + cells(line.tag) + 2 for line, end in ends)
+    full = ((notes + cells(line.note) if line.note else end) + _tag_width(line) for line, end in ends)
     return TreeWidths(notes, needed, max(full, default=0))
+
+
+def _tag_width(line: TreeLine) -> int:
+    """A tag needs two cells before it, and the scroll bar's after it."""
+    return cells(line.tag) + 3 if line.tag else 2
 
 
 def _indent(line: TreeLine) -> int:

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+import pytest
+
 from core.api.objects import ClusterRef
 from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus, NodeStatus, PoolStatus
 from tests.tui.fakes.data import NOON, alpha, jobs, lab, shop, web
@@ -14,7 +16,7 @@ from tui.objects.object_view import default_view
 from tui.state.live_targets import clusters_of, target_of
 from tui.state.statuses import Branch, EnvironmentStatuses
 from tui.state.tree import PAGE, TreeLine, tree_lines
-from tui.state.tree_row import tree_row
+from tui.state.tree_row import measure_tree, tree_row
 from tui.widgets.glyphs import ASCII, UNICODE
 from tui.widgets.text import plain, width_of
 
@@ -307,3 +309,13 @@ def test_an_environment_on_an_existing_cluster_shows_its_own_namespace() -> None
     lines = {line.key[-1]: line for line in tree_lines([Branch(status, live=True)], NOTHING, "", NOON)}
     queries = [view.query for name in ("shop", "web") if (view := default_view(lines[name]))]
     assert [(query.clusters, query.namespaces) for query in queries] == [((ClusterRef("shop", ""),), ("payments",))] * 2
+
+
+@pytest.mark.parametrize("name", ["laboratory", "laboratory2"])
+def test_a_tree_with_room_is_wide_enough_for_its_widest_tag(name: str) -> None:
+    """Widths are rounded up to an even number, so only every other one lacks the scroll bar's cell."""
+    line = replace(lines_of(lab())["lab"], name=name, tag="server")
+    tree = EnvironmentTree(UNICODE)
+    tree.show_tree([line], "")
+    beside_the_scroll_bar = tree.width_in(160) - 1
+    assert plain(tree_row(line, beside_the_scroll_bar, UNICODE, measure_tree([line]).notes)).endswith("server")
