@@ -84,7 +84,7 @@ async def _observed(context: EnvironmentContext, record: EnvironmentRecord, pace
         )
         return replace(declared, components=unseen, trouble=str(trouble) or "the provider does not answer")
     from core.environment.status.workloads import survey_clusters, with_faults
-    from core.environment.visits.evidence import gather_evidence, with_evidence
+    from core.environment.visits.evidence import gather_evidence, still_valid, with_evidence
 
     probes = asyncio.gather(*(_probe(context, component) for component in context.environment.components))
     parts, evidence, statuses, data, surveys = await asyncio.gather(
@@ -95,6 +95,7 @@ async def _observed(context: EnvironmentContext, record: EnvironmentRecord, pace
         parts = with_faults(parts, cluster, survey)
     conditions += rehearsal_conditions(context.store, context.environment, statuses)
     declared = replace(declared, conditions=(*conditions, *schedule_conditions(context, statuses, time.time())))
+    evidence = still_valid(evidence, parts, pace)
     return replace(declared, components=with_evidence(parts, evidence, context.name), taken=time.time())
 
 

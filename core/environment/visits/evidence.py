@@ -79,6 +79,17 @@ def _seen_from_here(context: EnvironmentContext, finding: Finding, views: Mappin
     return Finding(view.route, "down", cause) if cluster and cluster.boot_ids else finding
 
 
+def still_valid(evidence: Evidence, components: Sequence[ComponentStatus], pace: Pace | None) -> Evidence:
+    """The evidence without the failures of applications that had no ready replica then: they may have one by now."""
+    now = frozenset((part.name, each.name) for part in components for each in part.applications if not each.reachable)
+    then = (pace or AT_ONCE).unready_at_check(now)
+
+    def is_valid(finding: Finding) -> bool:
+        return finding.health == "well" or (finding.route.component, finding.route.application) not in then
+
+    return replace(evidence, findings=[*filter(is_valid, evidence.findings)])
+
+
 def with_evidence(
     components: Sequence[ComponentStatus], evidence: Evidence, environment: str
 ) -> tuple[ComponentStatus, ...]:

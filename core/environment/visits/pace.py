@@ -12,6 +12,8 @@ from core.support.visitor import UNTRUSTED, Answer, Request
 
 T = TypeVar("T")
 Send = Callable[[Sequence[Request]], Awaitable[list[Answer]]]
+Applications = frozenset[tuple[str, str]]
+"""Each is the name of a component and that of its application."""
 
 PAUSE = 5.0
 """Seconds between two turns of an application."""
@@ -43,6 +45,10 @@ class Pace:
         """An answer for each request of a check."""
         return await send([ask.request for ask in asks])
 
+    def unready_at_check(self, unready: Applications) -> Applications:
+        """The applications that had no ready replica at the last check; each status passes those that have none now."""
+        return unready
+
 
 AT_ONCE = Pace()
 
@@ -54,12 +60,18 @@ class WholeChecks(Pace):
         self._clock = clock
         self._result: Any = None
         self._due = -math.inf
+        self._unready: Applications | None = None
 
     async def round(self, check: Callable[[], Awaitable[T]]) -> T:
         if self._clock() >= self._due:
-            self._result = await check()
+            self._result, self._unready = await check(), None
             self._due = self._clock() + PAUSE
         return cast("T", self._result)
+
+    def unready_at_check(self, unready: Applications) -> Applications:
+        if self._unready is None:
+            self._unready = unready
+        return self._unready
 
 
 @dataclass(slots=True)

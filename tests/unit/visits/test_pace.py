@@ -6,7 +6,11 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from itertools import pairwise
 
+from core.api.status import ApplicationStatus, ComponentStatus
+from core.environment.visits.checking import Finding
+from core.environment.visits.evidence import Evidence, still_valid
 from core.environment.visits.pace import PAUSE, Ask, OneAtATime, WholeChecks
+from core.environment.visits.route import Route
 from core.support.visitor import REFUSED, Answer, Request
 
 GATEWAYS = [Ask(Request(f"192.0.2.{number}", 80, "/"), "web", "entrance", f"gateway-{number}") for number in (1, 2)]
@@ -91,3 +95,18 @@ async def test_a_server_repeats_a_whole_check_only_after_the_pause() -> None:
     for now in (0.0, 1.0, 4.9, 5.0):  # noqa: B007
         results.append(await pace.round(check))
     assert (results, checks) == ([1, 1, 1, 2], [0.0, 5.0])
+
+
+async def test_a_failure_without_a_ready_replica_does_not_outlast_its_cause() -> None:
+    """One that a check has found with a ready replica stands until the next check."""
+    now, shown = 0.0, list[bool]()
+    failure = Finding(Route("web", "site", "alpha", 80), "down", "Service web-site selects no ready pod")
+
+    async def check() -> Evidence:
+        return Evidence([failure])
+
+    pace = WholeChecks(lambda: now)
+    for now, is_ready in ((0.0, False), (3.0, True), (5.0, True), (8.0, True)):  # noqa: B007
+        web = ComponentStatus("web", "KubernetesPod", applications=(ApplicationStatus("site", is_ready),))
+        shown.append(failure in still_valid(await pace.round(check), [web], pace).findings)
+    assert shown == [False, False, True, True]
