@@ -1,6 +1,6 @@
 """Compares screens with snapshots in text files.
 
-`GONDOLIER_SNAPSHOTS=write python -m pytest tests/tui/test_snapshots.py` updates them; review the differences.
+`GONDOLIER_SNAPSHOTS=write python -m pytest tests/tui` updates them; review the differences.
 """
 
 from __future__ import annotations
