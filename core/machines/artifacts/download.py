@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import shutil
+from base64 import b64encode
 from pathlib import Path
 from typing import TYPE_CHECKING, BinaryIO
 from urllib.parse import unquote, urlsplit
@@ -29,9 +30,10 @@ class Missing(Trouble):
 
 
 class Downloads:
-    """Downloads file, http and https URLs over one HTTP session."""
+    """Downloads file, http and https URLs over one HTTP session; `login` is a user and password for small files."""
 
-    def __init__(self) -> None:
+    def __init__(self, login: tuple[str, str] | None = None) -> None:
+        self._login = {"Authorization": f"Basic {b64encode(':'.join(login).encode()).decode()}"} if login else {}
         self._session: ClientSession | None = None
 
     async def content(self, url: str, *, accept: str = "*/*", limit: int = _SMALL) -> bytes:
@@ -70,7 +72,7 @@ class Downloads:
 
         content = b""
         try:
-            async with self._http().get(url, headers={"Accept": accept}) as response:
+            async with self._http().get(url, headers={"Accept": accept, **self._login}) as response:
                 _check_status(response, url)
                 while len(content) < limit and (chunk := await response.content.read(limit - len(content))):
                     content += chunk

@@ -1,4 +1,4 @@
-"""Takes a program out of a container image, whose manifests name every part by its digest.
+"""Takes a program or the configuration out of a container image, whose manifests name every part by its digest.
 
 Sources: the OCI distribution specification, "Pulling manifests" and "Pulling blobs"; the OCI image specification,
 image-index.md and manifest.md. Nothing but the tag's manifest is taken on trust, like a publisher's checksum file.
@@ -41,6 +41,7 @@ class _Manifest(msgspec.Struct, frozen=True):
     """An index, which has `manifests`, or the manifest of one platform, which has `layers`."""
 
     manifests: tuple[_Descriptor, ...] = ()
+    config: _Descriptor | None = None
     layers: tuple[_Descriptor, ...] = ()
 
 
@@ -62,11 +63,30 @@ async def layers(downloads: Downloads, url: str, arch: str) -> list[tuple[str, s
     return [(f"{repository}/blobs/{layer.digest}", layer.digest.partition(":")[2]) for layer in manifest.layers[::-1]]
 
 
-async def _manifest(downloads: Downloads, url: str, digest: str = "") -> _Manifest:
+async def configuration(downloads: Downloads, url: str) -> bytes:
+    """The configuration of the image whose manifest is at `url`; of several, that of the first for Linux.
+
+    Raises:
+        Refusal: there is no image for Linux, or a manifest is damaged.
+    """
+    repository, manifest = url.rpartition("/manifests/")[0], await _manifest(downloads, url)
+    if digest := next((entry.digest for entry in manifest.manifests if entry.platform.os == "linux"), ""):
+        manifest = await _manifest(downloads, f"{repository}/manifests/{digest}", digest)
+    if manifest.config is None:
+        raise Refusal(f"{url} lists no image for Linux")
+    return await _verified(downloads, f"{repository}/blobs/{manifest.config.digest}", manifest.config.digest)
+
+
+async def _verified(downloads: Downloads, url: str, digest: str) -> bytes:
     content = await downloads.content(url, accept=", ".join(_MEDIA_TYPES))
     actual = f"sha256:{hashlib.sha256(content).hexdigest()}"
     if digest not in ("", actual):
         raise Refusal(f"{url}: sha256 mismatch: expected {digest}, found {actual}")
+    return content
+
+
+async def _manifest(downloads: Downloads, url: str, digest: str = "") -> _Manifest:
+    content = await _verified(downloads, url, digest)
     try:
         return msgspec.json.decode(content, type=decodable(_Manifest))
     except msgspec.DecodeError as error:

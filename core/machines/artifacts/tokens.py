@@ -1,4 +1,4 @@
-"""The anonymous tokens that registries demand even for public images.
+"""The tokens that registries demand even for public images.
 
 Source: distribution/distribution, docs/content/spec/auth/token.md.
 """
@@ -33,14 +33,15 @@ async def with_token(request: ClientRequest, send: ClientHandlerType) -> ClientR
     if response.status != 401 or scheme.lower() != "bearer" or "realm" not in challenge:
         return response
     response.release()
-    request.headers["Authorization"] = f"Bearer {await _token(request.session, challenge)}"
+    login = {name: value for name, value in request.headers.items() if name == "Authorization"}
+    request.headers["Authorization"] = f"Bearer {await _token(request.session, challenge, login)}"
     return await send(request)
 
 
-async def _token(session: ClientSession, challenge: dict[str, str]) -> str:
+async def _token(session: ClientSession, challenge: dict[str, str], login: dict[str, str]) -> str:
     realm = challenge["realm"]
     query: dict[str, str] = {name: challenge[name] for name in ("service", "scope") if name in challenge}
-    async with session.get(realm, params=query, middlewares=(with_proxy, with_netrc)) as response:
+    async with session.get(realm, params=query, headers=login, middlewares=(with_proxy, with_netrc)) as response:
         content = await response.read()
     try:
         grant = msgspec.json.decode(content, type=decodable(_Grant))

@@ -1,4 +1,4 @@
-"""Own images on their way to a machine: an archive without the layers that it has, and containerd's side of that.
+"""What a registry or a node's runtime says of an image, and the archives in which own images reach a machine.
 
-Docker's side is in `core.workloads.docker`, and the step that uses both in `core.environment.own_images`.
+Docker's side is in `core.workloads.docker`, and the step that sends archives in `core.environment.own_images`.
 """

@@ -1,0 +1,47 @@
+"""The volumes, user and ports that an image declares (OCI image specification, config.md)."""
+
+from __future__ import annotations
+
+import posixpath
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import Any
+
+import msgspec
+
+from core.support.decodable import decodable
+from core.support.errors import Refusal
+
+
+@dataclass(frozen=True, slots=True)
+class ImageFacts:
+    """`volumes` are sorted absolute paths, and `ports` are written as in a Dockerfile: "5432/tcp" or "5432"."""
+
+    volumes: tuple[str, ...] = ()
+    user: str = ""
+    ports: tuple[str, ...] = ()
+
+
+class _Settings(msgspec.Struct, frozen=True, rename="pascal"):
+    volumes: dict[str, Any] | None = None
+    user: str | None = None
+    exposed_ports: dict[str, Any] | None = None
+
+
+def parse_facts(settings: object, image: str) -> ImageFacts:
+    """The facts in the field `config` of an image's configuration. Raises `Refusal` if that is malformed."""
+    try:
+        parsed = msgspec.convert(settings or {}, decodable(_Settings))
+    except msgspec.ValidationError as error:
+        raise Refusal(f"its configuration is not valid: {error}", where=image) from None
+    return ImageFacts(volume_paths(parsed.volumes or ()), parsed.user or "", tuple(sorted(parsed.exposed_ports or ())))
+
+
+def volume_paths(declared: Iterable[str]) -> tuple[str, ...]:
+    """The paths at which a runtime mounts these volumes, without those that no runtime or document accepts."""
+    return tuple(sorted({plain_path(path) for path in declared if ":" not in path} - {"/"}))
+
+
+def plain_path(path: str) -> str:
+    """A path in a container as runtimes compare it: absolute, and without `.` or repeated and trailing slashes."""
+    return posixpath.normpath(f"/{path.lstrip('/')}")
