@@ -35,6 +35,8 @@ class Image:
     components: tuple[str, ...] = ()
     variables: tuple[str, ...] = ()
     user: str = ""
+    volumes: tuple[str, ...] = ()
+    ports: tuple[str, ...] = ()
 
     @property
     def tag(self) -> str:
@@ -52,6 +54,8 @@ class Image:
         variables = [f"PATH={self.path}", *self.variables]
         settings: oci.Json = {"Env": variables, "Cmd": list(self.command), "WorkingDir": self.folder}
         settings |= {"User": self.user} if self.user else {}
+        for name, keys in {"Volumes": self.volumes, "ExposedPorts": self.ports}.items():
+            settings |= {name: {key: {} for key in keys}} if keys else {}
         return settings | ({"Entrypoint": list(self.entrypoint)} if self.entrypoint else {})
 
 
@@ -63,6 +67,7 @@ IMAGES: dict[str, Image] = {
         "coredns",
         "v",
         entrypoint=("/coredns",),
+        ports=("53/tcp", "53/udp"),
         components=("coredns",),
     ),
     "metrics-server": Image(
@@ -71,12 +76,15 @@ IMAGES: dict[str, Image] = {
         "metrics-server",
         "v",
         entrypoint=("/metrics-server",),
+        user="65534",
         components=("metrics-server",),
     ),
     "local-path": Image(
         "docker.io/rancher/local-path-provisioner", recipes.local_path, "local-path", "v", components=("local-path",)
     ),
-    "traefik": Image("docker.io/library/traefik", recipes.traefik, "traefik", "v", entrypoint=("/traefik",)),
+    "traefik": Image(
+        "docker.io/library/traefik", recipes.traefik, "traefik", "v", entrypoint=("/traefik",), ports=("80/tcp",)
+    ),
     "busybox": Image("docker.io/library/busybox", recipes.busybox, "busybox", command=("sh",)),
     "nginx": Image(
         "docker.io/library/nginx",
@@ -84,10 +92,17 @@ IMAGES: dict[str, Image] = {
         "nginx",
         command=("nginx", "-g", "daemon off;"),
         entrypoint=("/docker-entrypoint.sh",),
+        ports=("80/tcp",),
     ),
     "socat": Image("docker.io/alpine/socat", recipes.socat, "socat", entrypoint=("/usr/bin/socat",)),
     "redis": Image(
-        "docker.io/library/redis", application_recipes.redis, "redis", command=("redis-server",), folder="/data"
+        "docker.io/library/redis",
+        application_recipes.redis,
+        "redis",
+        command=("redis-server",),
+        folder="/data",
+        volumes=("/data",),
+        ports=("6379/tcp",),
     ),
     "postgres": Image(
         "docker.io/library/postgres",
@@ -96,6 +111,8 @@ IMAGES: dict[str, Image] = {
         command=("postgres",),
         entrypoint=("docker-entrypoint.sh",),
         path=f"/{application_recipes.POSTGRES}/bin:{PATH}",
+        volumes=("/var/lib/postgresql/data",),
+        ports=("5432/tcp",),
     ),
     "mariadb": Image(
         "docker.io/library/mariadb",
@@ -103,6 +120,8 @@ IMAGES: dict[str, Image] = {
         "mariadb",
         command=("mariadbd",),
         entrypoint=("docker-entrypoint.sh",),
+        volumes=("/var/lib/mysql",),
+        ports=("3306/tcp",),
     ),
     "httpd": Image(
         "docker.io/library/httpd",
@@ -110,6 +129,7 @@ IMAGES: dict[str, Image] = {
         "httpd",
         command=("httpd-foreground",),
         folder="/usr/local/apache2",
+        ports=("80/tcp",),
     ),
     "php": Image(
         "docker.io/library/php",
@@ -125,6 +145,7 @@ IMAGES: dict[str, Image] = {
         command=("/usr/bin/miniflux",),
         variables=("LISTEN_ADDR=0.0.0.0:8080",),
         user="65534",
+        ports=("8080/tcp",),
     ),
     "calico-node": Image(
         "quay.io/calico/node",
@@ -180,10 +201,19 @@ BLOG = {
         f"debian-{age}",
         command=(command,),
         entrypoint=entrypoint,
+        volumes=(volume,),
+        ports=(port,),
     )
-    for name, recipe, command, entrypoint in (
-        ("wordpress", application_recipes.wordpress, "apache2-foreground", ()),
-        ("mariadb", application_recipes.mariadb_13, "mariadbd", ("docker-entrypoint.sh",)),
+    for name, recipe, command, entrypoint, volume, port in (
+        ("wordpress", application_recipes.wordpress, "apache2-foreground", (), "/var/www/html", "80/tcp"),
+        (
+            "mariadb",
+            application_recipes.mariadb_13,
+            "mariadbd",
+            ("docker-entrypoint.sh",),
+            "/var/lib/mysql",
+            "3306/tcp",
+        ),
     )
     for age in ("released", "updated")
 }

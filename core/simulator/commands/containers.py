@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import json
+import shlex
 from collections.abc import Mapping
 
 import yaml
 
+from core.simulator.kubernetes.kubelet.images import pull_problem, settings_of
 from core.simulator.machine.loaded_images import MissingLayer, chains_of, read_image
+from core.simulator.machine.runtime import Container
 from core.simulator.programs.daemons import CONTAINERD, runtime_problem
 from core.simulator.shell.calls import Call, command
 from core.simulator.shell.scripts import script
@@ -79,7 +82,7 @@ async def _import(call: Call) -> int:
 
 @command("crictl")
 async def crictl(call: Call) -> int:
-    """Lists, inspects and stops the containers of the machine's kubelet."""
+    """Lists, inspects and stops the containers of the machine's kubelet, and pulls and inspects images."""
     settings = yaml.safe_load(call.machine.files.text("/etc/crictl.yaml")) or {}
     if problem := runtime_problem(call.machine, settings.get("runtime-endpoint", CONTAINERD)):
         call.err(f"FATA[0000] validate service connection: {problem}\n")
@@ -99,10 +102,12 @@ async def crictl(call: Call) -> int:
         ]
         call.out(json.dumps({"containers": entries}, indent=2) + "\n")
         return 0
-    for container in runtime.containers() if runtime else ():
-        if words == ("inspect", container.id):
-            call.out(json.dumps({"status": {"mounts": [{"hostPath": path} for path in container.mounts]}}) + "\n")
-            return 0
+    if words[:1] in (("pull",), ("inspecti",)):
+        return (_pull if words[0] == "pull" else _inspect_image)(call, words[-1])
+    containers = runtime.containers() if runtime and words[:1] == ("inspect",) else ()
+    if shown := [_details(container) for container in containers if container.id in words]:
+        call.out(json.dumps(shown if shown[1:] else shown[0]) + "\n")
+        return 0
     if words[:1] == ("stop",):
         for name in _ids(words[1:]):
             if runtime is None or not runtime.stop(name):
@@ -112,6 +117,38 @@ async def crictl(call: Call) -> int:
         return 0
     call.err(f"gondolier simulator: unknown command: {' '.join(call.argv)}\n")
     return 127
+
+
+def _details(container: Container) -> dict[str, object]:
+    """As with containerd, only the runtime's specification has the volumes of the image."""
+    declared = [{"containerPath": path, "hostPath": source} for path, source in container.mounts.items()]
+    specified = [{"destination": path, "source": source} for path, source in container.image_volumes.items()]
+    return {"status": {"id": container.id, "mounts": declared}, "info": {"runtimeSpec": {"mounts": specified}}}
+
+
+@script(r"# Pulls an image with the login on standard input")
+async def pull_with_login(call: Call, text: str) -> int:
+    """Simulated registries need no login."""
+    return _pull(call, shlex.split(text.rpartition("\n")[2])[-1])
+
+
+def _pull(call: Call, image: str) -> int:
+    if problem := pull_problem(image):
+        call.err(f"FATA[0000] pulling image: {problem}\n")
+        return 1
+    if image not in call.machine.record.pulled:
+        call.machine.record.pulled.append(image)
+        call.machine.save()
+    return 0
+
+
+def _inspect_image(call: Call, image: str) -> int:
+    running = call.machine.runtime.containers() if call.machine.runtime else ()
+    if image not in (*call.machine.record.pulled, *(container.image for container in running)):
+        call.err(f'FATA[0000] no such image "{image}" present\n')
+        return 1
+    call.out(json.dumps({"info": {"imageSpec": {"config": settings_of(image)}}}) + "\n")
+    return 0
 
 
 @script(r"# Ends the sandboxes in the pod network whose ids are not on standard input")

@@ -124,7 +124,7 @@ def image_details(image: Image) -> Body:
         "Architecture": "amd64",
         "Os": "linux",
         "Size": image.size,
-        "Config": {"Env": [], "Cmd": None, "Entrypoint": None, "Labels": {}, "ExposedPorts": {}},
+        "Config": {"Env": [], "Cmd": None, "Entrypoint": None, "Labels": {}, "ExposedPorts": {}} | image.settings,
         "RootFS": {"Type": "layers", "Layers": image.layers or [image.id]},
     }
 

@@ -14,6 +14,7 @@ from core.simulator.docker.networks import Networks
 from core.simulator.docker.published_ports import listener_of
 from core.simulator.docker.records import Body, Container, Endpoint, Resources, Volume, new_id
 from core.simulator.docker.store import Store, volume_directory
+from core.simulator.filesystem import canonical
 from core.simulator.kubernetes.kubelet.mounts import Mount
 from core.simulator.ports import Handler
 
@@ -248,6 +249,9 @@ class Engine:
                 self.create_volume(source, {})
             elif not self.machine.files.exists(source):
                 self.machine.files.mkdir(source)
+        mounted = {canonical(mount.target) for mount in mounts_of(container)}
+        for path in set(map(canonical, self.images.all[container.image].settings.get("Volumes") or ())) - mounted:
+            container.volumes[path] = self.create_volume("", {}).name
 
     def _oldest_first(self) -> list[Container]:
         return sorted(self.containers.values(), key=lambda container: container.created)

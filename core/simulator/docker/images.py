@@ -8,7 +8,7 @@ from collections.abc import Callable, Collection, Iterator
 
 from core.simulator.docker.errors import EngineError, no_such
 from core.simulator.docker.records import Body, Image
-from core.simulator.kubernetes.kubelet.images import image_id, is_invalid, pull_problem, size_of
+from core.simulator.kubernetes.kubelet.images import image_id, is_invalid, pull_problem, settings_of, size_of
 from core.simulator.machine.loaded_images import MissingLayer, read_image
 
 _LAYERS = 3
@@ -73,7 +73,9 @@ class Images:
         name, identity = familiar_name(reference), image_id(reference)
         for image in self.all.values():
             image.tags = [tag for tag in image.tags if tag != name]
-        image = self.all.setdefault(identity, Image(identity, time.time(), size_of(reference)))
+        image = self.all.setdefault(
+            identity, Image(identity, time.time(), size_of(reference), settings=settings_of(reference))
+        )
         image.tags.append(name)
         self._changed()
         return image
@@ -84,7 +86,9 @@ class Images:
             loaded = read_image(archive, (image.layers for image in self.all.values()))
         except MissingLayer as missing:
             raise EngineError(500, f"open blobs/{missing}: no such file or directory") from None
-        self.all.setdefault(loaded.id, Image(loaded.id, time.time(), len(archive), layers=loaded.layers))
+        self.all.setdefault(
+            loaded.id, Image(loaded.id, time.time(), len(archive), layers=loaded.layers, settings=loaded.settings)
+        )
         self.tag(loaded.id, loaded.name)
         return loaded.name
 

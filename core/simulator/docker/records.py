@@ -102,13 +102,14 @@ class Container(msgspec.Struct):
 
 
 class Image(msgspec.Struct):
-    """An image and its names; only one from an archive has `layers`."""
+    """An image and its names; only one from an archive has `layers`. `settings` are those of its configuration."""
 
     id: str
     created: float
     size: int
     tags: list[str] = []
     layers: list[str] = []
+    settings: Body = {}
 
 
 class Network(msgspec.Struct):

@@ -9,6 +9,7 @@ import json
 import tarfile
 from collections.abc import Collection, Iterable, Sequence
 from itertools import accumulate
+from typing import Any
 
 import msgspec
 
@@ -22,6 +23,7 @@ class LoadedImage(msgspec.Struct):
     layers: list[str]
     blobs: list[str]
     labels: list[str] = []
+    settings: dict[str, Any] = {}
 
 
 class MissingLayer(Exception):
@@ -35,7 +37,8 @@ def read_image(archive: bytes, stacks: Iterable[Sequence[str]], blobs: Collectio
     sent = {digest_of(content): content for content in members.values()}
     named = json.loads(members["index.json"])["manifests"][0]
     manifest = json.loads(sent[named["digest"]])
-    layers = json.loads(sent[manifest["config"]["digest"]])["rootfs"]["diff_ids"]
+    configuration = json.loads(sent[manifest["config"]["digest"]])
+    layers = configuration["rootfs"]["diff_ids"]
     digests, unpacked = [layer["digest"] for layer in manifest["layers"]], chains_of(stacks)
     for layer, digest, chain in zip(layers, digests, _chain(layers), strict=True):
         is_sent = digest in sent and digest_of(gzip.decompress(sent[digest])) == layer
@@ -43,7 +46,9 @@ def read_image(archive: bytes, stacks: Iterable[Sequence[str]], blobs: Collectio
             raise MissingLayer(digest)
     held = [digest for digest in digests if digest in sent or digest in blobs]
     name = named["annotations"]["io.containerd.image.name"]
-    return LoadedImage(name, named["digest"], manifest["config"]["digest"], layers, held)
+    return LoadedImage(
+        name, named["digest"], manifest["config"]["digest"], layers, held, settings=configuration.get("config") or {}
+    )
 
 
 def chains_of(stacks: Iterable[Sequence[str]]) -> set[str]:

@@ -58,6 +58,8 @@ class Record(msgspec.Struct):
     packages: dict[str, str] | None = None
     kernel: KernelState | None = None
     images: list[str] = []
+    pulled: list[str] = []
+    """The images that crictl has pulled."""
     loaded: dict[str, LoadedImage] = {}
     """The images that containerd has imported for pods, by name."""
 

@@ -13,9 +13,11 @@ class Container:
 
     id: str
     labels: Mapping[str, str]
-    mounts: Sequence[str] = ()
-    """The directories of the node that it mounts."""
-    image: str = ""
+    mounts: Mapping[str, str]
+    """The directories of the node that its pod mounts, by their paths in the container."""
+    image_volumes: Mapping[str, str]
+    """The same for the anonymous volumes of its image."""
+    image: str
 
 
 class Runtime(Protocol):

@@ -180,7 +180,7 @@ class _Runtime:
 
     def containers(self) -> Sequence[Container]:
         running = self.kubelet.containers()
-        return [Container(each.id, _labels(each), self.kubelet.mounted_by(each), each.image) for each in running]
+        return [Container(each.id, _labels(each), *self.kubelet.mounted_by(each), each.image) for each in running]
 
     def stop(self, identity: str) -> bool:
         return self.kubelet.restart_container(identity)

@@ -12,6 +12,8 @@ from typing import Literal
 
 from pydantic import TypeAdapter, ValidationError
 
+from core.model.images.facts import ImageFacts
+from core.model.images.well_known import well_known_facts
 from core.model.schema.image_reference import ImageReference
 from core.simulator.kubernetes.unstructured import Object
 
@@ -86,6 +88,13 @@ def behaviour(image: str) -> Behaviour:
     if well_known := _IMAGES.get(name):
         return well_known
     return _JSON if any(part in ("api", "service", "worker", "backend") for part in name.split("-")) else _DEFAULT
+
+
+def settings_of(image: str) -> Object:
+    """What the image's configuration declares: that of a well-known image, or else nothing."""
+    facts = well_known_facts(image) or ImageFacts()
+    volumes, ports = ({key: dict[str, str]() for key in keys} for keys in (facts.volumes, facts.ports))
+    return {"Volumes": volumes, "User": facts.user, "ExposedPorts": ports}
 
 
 def has_shell(image: str) -> bool:

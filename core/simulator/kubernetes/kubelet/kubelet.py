@@ -29,7 +29,7 @@ from core.simulator.kubernetes.kubelet.runs import NEVER, ContainerRun, PodRun, 
 from core.simulator.kubernetes.kubelet.shell import ContainerContext
 from core.simulator.kubernetes.kubelet.status import pod_status
 from core.simulator.kubernetes.kubelet.variables import as_started
-from core.simulator.kubernetes.kubelet.volumes import mounts_of, set_up_volumes
+from core.simulator.kubernetes.kubelet.volumes import anonymous_mounts, mounts_of, set_up_volumes
 from core.simulator.kubernetes.objects import ApiError
 from core.simulator.kubernetes.pods import FINISHED
 from core.simulator.kubernetes.recorder import Recorder
@@ -220,11 +220,13 @@ class Kubelet:
             if container.state == "running"
         ]
 
-    def mounted_by(self, container: RunningContainer) -> list[str]:
-        """The directories of the node that a container mounts."""
-        pod = self.fleet.objects.get("pods", *container.pod)
-        mounts = mounts_of(pod, spec_of(pod, container.name), self.fleet.objects) if pod else ()
-        return [mount.directory.rstrip("/") for mount in mounts]
+    def mounted_by(self, container: RunningContainer) -> tuple[dict[str, str], dict[str, str]]:
+        """The directories of the node that a container mounts, by their paths: the pod's, and the anonymous ones."""
+        if (pod := self.fleet.objects.get("pods", *container.pod)) is None:
+            return {}, {}
+        spec = spec_of(pod, container.name)
+        declared = {mount.target: mount.directory.rstrip("/") for mount in mounts_of(pod, spec, self.fleet.objects)}
+        return declared, {mount.target: mount.directory for mount in anonymous_mounts(spec, container.id)}
 
     def end_container(self, run: PodRun, container: ContainerRun, exit_code: int) -> None:
         """End a container whose main process was ended from inside."""
@@ -310,7 +312,9 @@ class Kubelet:
     def context_of(self, run: PodRun, pod: Object, container: str) -> ContainerContext:
         """The surroundings of a container's commands."""
         spec, objects = spec_of(pod, container), self.fleet.objects
-        mounts = Mounts(self.disk, list(mounts_of(pod, spec, objects)))
+        attempt = next((each.attempt for each in run.containers if each.name == container), 0)
+        anonymous = anonymous_mounts(spec, container_id(run.uid, container, attempt))
+        mounts = Mounts(self.disk, [*mounts_of(pod, spec, objects), *anonymous])
         return ContainerContext(pod, as_started(pod, spec, objects), run.ip, objects, self.fleet.clock, mounts=mounts)
 
     def apply_deadline(self, run: PodRun) -> None:

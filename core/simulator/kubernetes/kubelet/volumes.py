@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import hashlib
 from collections.abc import Iterator
 
 from core.simulator.errors import MachineError
-from core.simulator.filesystem import Files
+from core.simulator.filesystem import Files, canonical
+from core.simulator.kubernetes.kubelet.images import settings_of
 from core.simulator.kubernetes.kubelet.mounts import Mount
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.kubernetes.storage import CLAIMS, VOLUMES, claims_of, directory_of
@@ -38,6 +40,14 @@ def mounts_of(pod: Object, container: Object, objects: Objects) -> Iterator[Moun
         if directory := directory_of(source):
             read_only = bool(mount.get("readOnly") or claim.get("readOnly"))
             yield Mount(mount["mountPath"], f"{directory}/{mount.get('subPath', '')}", read_only)
+
+
+def anonymous_mounts(container: Object, container_id: str) -> Iterator[Mount]:
+    """Each container gets a new directory for every volume of its image that has no mount at exactly its path."""
+    mounted = {canonical(mount["mountPath"]) for mount in container.get("volumeMounts") or ()}
+    for path in (path for path in settings_of(container["image"])["Volumes"] if path not in mounted):
+        name = hashlib.sha256(path.encode()).hexdigest()
+        yield Mount(path, f"/var/lib/containerd/io.containerd.grpc.v1.cri/containers/{container_id}/volumes/{name}")
 
 
 def _bound_volume(objects: Objects, namespace: str, name: str) -> Object | None:
