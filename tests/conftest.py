@@ -46,6 +46,8 @@ def pytest_configure(config: pytest.Config) -> None:
     gc.set_threshold(50_000, 20, 100)
     # No test, and no program that it starts, may connect to a cluster of the person who runs it.
     os.environ["KUBECONFIG"] = os.devnull
+    # Nor may it ask a public registry about an image.
+    os.environ["GONDOLIER_REGISTRY_MIRROR"] = "file:///dev/null"
     # A shell starts a background job with these ignored, which its programs would inherit; a user's do not.
     signal.signal(signal.SIGINT, signal.default_int_handler)
     signal.signal(signal.SIGQUIT, signal.SIG_DFL)

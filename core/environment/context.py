@@ -80,6 +80,7 @@ class EnvironmentContext:
     programs. `limit` may change the steps of a deployment. `withdrawn` says, by machine, why it is not replaced.
     `candidates` are the facts of an inventory's hosts, by the machine that each is to become.
     `rolling_back` has the pods and containers of a roll-back, which changes no others.
+    `has_anonymous_volumes` is true once the graph of a run has found data in one.
     """
 
     def __init__(
@@ -120,6 +121,7 @@ class EnvironmentContext:
         self.withdrawn: dict[str, str] = {}
         self.stand_ins: dict[str, Node] = {}
         self.keeps_versions = False
+        self.has_anonymous_volumes = False
         self.limit: Callable[[list[Step]], list[Step]] = list
         self.rendered: dict[str, list[dict[str, object]]] = {}
         self.facts: dict[str, HostFacts] = {}

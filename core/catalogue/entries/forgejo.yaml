@@ -40,6 +40,9 @@ application:
     FORGEJO__database__PASSWD: {kind: shared, application: "${database}", variable: POSTGRES_PASSWORD}
   resources: {requests: {cpu: 50m, memory: 256Mi}}
   ports: [{port: 3000, scope: "${scope}", host: "${host-name}"}, {port: 2222, scope: "${scope}"}]
-  volumes: {/var/lib/gitea: {kind: claim, claim: "${component}-${name}", size: "${storage}", owner: 1000}}
+  volumes:
+    /var/lib/gitea: {kind: claim, claim: "${component}-${name}", size: "${storage}", owner: 1000}
+    # Earlier images declare this volume, and 15 reads nothing there (its release notes, pull request 11098).
+    /etc/gitea: {kind: temporary}
   probe: {kind: http, port: 3000, path: /api/healthz, period: 5, timeout: 5, failures: 24}
 reports: [{port: 3000, text: "http://{address}/"}, {port: 2222, text: "ssh://git@{address}/"}]

@@ -25,6 +25,9 @@ application:
     DOCKER_INFLUXDB_INIT_ADMIN_TOKEN: {kind: generated, length: 48}
   resources: {requests: {cpu: 50m, memory: 128Mi}}
   ports: [{port: 8086, scope: "${scope}"}]
-  volumes: {/var/lib/influxdb2: {kind: claim, claim: "${component}-${name}", size: "${storage}"}}
+  volumes:
+    /var/lib/influxdb2: {kind: claim, claim: "${component}-${name}", size: "${storage}"}
+    # The first start writes a profile for the client `influx` here; its token is in the variable.
+    /etc/influxdb2: {kind: temporary}
   probe: {kind: http, port: 8086, path: /health, failures: 12}
 reports: [{port: 8086, text: "http://{address}/"}]

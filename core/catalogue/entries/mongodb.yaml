@@ -14,6 +14,9 @@ application:
   env: {MONGO_INITDB_ROOT_USERNAME: root, MONGO_INITDB_ROOT_PASSWORD: "${password}"}
   resources: {requests: {cpu: 50m, memory: 256Mi}}
   ports: [{port: 27017, scope: "${scope}"}]
-  volumes: {/data/db: {kind: claim, claim: "${component}-${name}", size: "${storage}"}}
+  volumes:
+    /data/db: {kind: claim, claim: "${component}-${name}", size: "${storage}"}
+    # Only the configuration server of a sharded cluster writes here.
+    /data/configdb: {kind: temporary}
   probe: {kind: tcp, port: 27017, failures: 12}
 reports: [{port: 27017, text: "mongodb://{address}/"}]

@@ -24,5 +24,7 @@ application:
     REDIS_PASSWORD: {kind: shared, application: "${master}", variable: REDIS_PASSWORD}
   resources: {requests: {cpu: 10m, memory: 32Mi}}
   ports: [{port: 6379, scope: "${scope}"}]
+  # It gets all data from its master at each start.
+  volumes: {/data: {kind: temporary}}
   probe: {kind: tcp, port: 6379, period: 5}
 reports: [{port: 6379, text: "redis://{address}"}]

@@ -7,6 +7,7 @@ from dataclasses import replace
 from core.cluster.context import ClusterContext
 from core.environment.access.existing_cluster import ExistingCluster
 from core.environment.applications.endpoints import record_endpoints
+from core.environment.applications.images import NodeImages, RegistryImages
 from core.environment.applications.rollouts import rollouts_of
 from core.environment.applications.variables import value_sources
 from core.environment.context import EnvironmentContext
@@ -35,6 +36,8 @@ def workload_context(context: EnvironmentContext, cluster: ClusterContext) -> Wo
         exists=lambda: cluster.api_exists,
         gateways=lambda: _gateways(cluster),
         record=lambda component, endpoints: record_endpoints(context, component, endpoints),
+        images=NodeImages(context, cluster),
+        ships=context.acts_on is None,
         ports=replace(ports, taken=ports.taken | own),
         rollouts=rollouts_of(context),
         tenant=context.tenant,
@@ -50,6 +53,8 @@ def existing_workload_context(context: EnvironmentContext, existing: ExistingClu
         exists=lambda: True,
         gateways=lambda: (),
         record=lambda component, endpoints: record_endpoints(context, component, endpoints),
+        images=RegistryImages.of(existing.provider),
+        ships=context.acts_on is None,
         tenant=existing.tenant,
         publish=existing.provider.publish,
         address_timeouts=ADDRESS_TIMEOUTS,

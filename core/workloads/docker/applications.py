@@ -16,13 +16,13 @@ from core.workloads.docker import labels
 from core.workloads.docker.configuration import (
     Configuration,
     Placement,
-    archive,
     beside,
     container_configuration,
     container_name,
 )
 from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.engine import Container, Engine
+from core.workloads.docker.image_volumes import NestedMounts
 from core.workloads.docker.placement import allocated_ports, place_applications
 from core.workloads.docker.volumes import missing_volumes
 from core.workloads.endpoints import port_opening
@@ -102,14 +102,25 @@ class ContainerStep:
                 live = None
             for volume in missing:
                 await engine.create_volume(volume, self._context.owner)
-            await self._start(engine, live.id if live else await engine.create(self._name, body), self._name)
+            await self._start(engine, self._name, body, live)
             report(f"container {self._name} is running {self._application.image}")
 
-    async def _start(self, engine: Engine, container: str, name: str) -> None:
-        if self._application.files or self._application.user:
-            files = archive(self._application, self._context.values(self._application, generate=True))
+    async def _start(self, engine: Engine, name: str, body: Configuration, existing: Container | None = None) -> None:
+        nested = await NestedMounts.find(self._context, engine, self._application)
+        container = existing.id if existing else await engine.create(name, nested.added_to(body))
+        await nested.prepare()
+        if files := nested.files():
             await engine.put_files(container, name, files)
         await engine.start(container, name)
+
+    async def is_new_version(self) -> bool:
+        """Whether the application has no container, or one of another declaration."""
+        if not self._context.exists():
+            return True
+        async with self._context.engine() as engine:
+            return any(
+                change.action != "start" for change in self._changes(await engine.containers(self._context.owner))
+            )
 
     async def configuration(self, *, generate: bool = True) -> Configuration:
         """The request body of the declared container."""
@@ -122,7 +133,7 @@ class ContainerStep:
             containers = await engine.containers(self._context.owner)
             for volume in await missing_volumes(engine, self._context, self._application, containers):
                 await engine.create_volume(volume, self._context.owner)
-            await self._start(engine, await engine.create(name, beside(await self.configuration(), address)), name)
+            await self._start(engine, name, beside(await self.configuration(), address))
 
     def _live(self, containers: Sequence[Container]) -> Container | None:
         return next(

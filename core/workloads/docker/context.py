@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from core.machines.bundle.archive import Bundle
 from core.machines.ssh.connection import Connection
 from core.model.audience import Audience, audience_of
+from core.model.images.facts import ImageFacts
 from core.model.ports.allocation import ALL_PORTS, AvailablePorts
 from core.model.ports.endpoint import Endpoint, GatewayAddress
 from core.model.schema.container import Application
@@ -26,7 +27,8 @@ class DockerHostContext:
     `exists` is False while the machine does not exist; it must not be connected then. `machine` returns its current
     addresses, `cgroup_parent` the cgroup in which containers must stay if the machine shares its hierarchy, and `mtu`
     the MTU of the containers' network, 0 for Docker's default. With a `bundle`, images come from there.
-    Without `rollouts`, a new version is not watched.
+    Without `rollouts`, a new version is not watched. Only a run that `ships` the document's versions refuses one for
+    what its image declares; `own_facts` knows that of an own image before the host has it.
     """
 
     sources: ValueSources
@@ -40,6 +42,8 @@ class DockerHostContext:
     ports: AvailablePorts = ALL_PORTS
     bundle: Bundle | None = None
     rollouts: Rollouts | None = None
+    ships: bool = True
+    own_facts: Callable[[str], ImageFacts | None] = lambda _: None
 
     @asynccontextmanager
     async def engine(self) -> AsyncIterator[Engine]:

@@ -150,10 +150,6 @@ class Engine:
         details = await self._inspect(self.docker.containers.container(name).show(), f"inspecting container {name}")
         return details if details and details["Name"] == f"/{name}" else None
 
-    async def has_image(self, image: str) -> bool:
-        """Whether an image is on the machine."""
-        return await self.image(image) is not None
-
     async def image(self, image: str) -> Mapping[str, Any] | None:
         """The image with this name or whole id, or None.
 

@@ -8,31 +8,38 @@ from typing import Any
 from core.engine.step import Change, Report
 from core.machines.bundle.archive import Bundle, image_member
 from core.model.attachments.images import is_own
+from core.model.images.coverage import uncovered_volumes
+from core.model.images.facts import ImageFacts
 from core.model.schema.container import Application
 from core.model.schema.image_names import HUB, full_name, in_mirror, with_registry
 from core.model.schema.registry import Registry
 from core.store.secrets import read_secret
 from core.support.deadlines import Records, moved
 from core.support.errors import Trouble
+from core.workloads.docker.applications import ContainerStep
 from core.workloads.docker.context import DockerHostContext
+from core.workloads.docker.image_volumes import image_facts
 from core.workloads.docker.pull_progress import PullProgress
+from core.workloads.images import refuse_uncovered
 
 
 class ImageStep:
-    """Probe and apply of one application's image. An image is not pulled again if its tag moves: tags are pins."""
+    """Probe and apply of one application's image. An image is not pulled again if its tag moves: tags are pins.
+
+    Raises (probe):
+        Refusal: a new version would lose the data of its image.
+    """
 
     def __init__(self, context: DockerHostContext, application: Application) -> None:
         self._context = context
-        self._image = application.image
+        self._application, self._image = application, application.image
 
     async def probe(self) -> Sequence[Change]:
-        if is_own(self._image):
-            # The machine's step for own images has brought it.
+        if facts := await self._facts():
+            await self._check(facts)
+        # The machine's step for own images brings those.
+        if facts or is_own(self._image):
             return []
-        if self._context.exists():
-            async with self._context.engine() as engine:
-                if await engine.has_image(self._image):
-                    return []
         return [
             Change(
                 "create",
@@ -40,6 +47,18 @@ class ImageStep:
                 after="from the bundle" if self._context.bundle else self._mirror_note(),
             )
         ]
+
+    async def _facts(self) -> ImageFacts | None:
+        if is_own(self._image) or not self._context.exists():
+            return self._context.own_facts(self._image)
+        async with self._context.engine() as engine:
+            return await image_facts(engine, self._image)
+
+    async def _check(self, facts: ImageFacts) -> None:
+        context, application = self._context, self._application
+        is_at_risk = context.ships and uncovered_volumes(application, facts)
+        if is_at_risk and await ContainerStep(context, application).is_new_version():
+            refuse_uncovered(context.host.name, [application], {application.name: facts})
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         if self._context.bundle:

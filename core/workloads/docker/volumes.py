@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
 
 from core.model.schema.container import Application, ClaimVolume
 from core.support.errors import Refusal
@@ -13,17 +14,19 @@ from core.workloads.versions.copies import Volume
 
 
 async def host_volumes(engine: Engine, owner: Owner, declared: Iterable[Application]) -> dict[str, str | None]:
-    """A host's volumes, those with its labels and those that its applications claim, each with its directory.
-
-    Volumes of other drivers, or with mount options, have none: their data is elsewhere.
-    """
+    """A host's volumes, those with its labels and those that its applications claim, each with its directory."""
     claims = (volume for application in declared for volume in application.volumes.values())
     claimed = {volume.claim for volume in claims if isinstance(volume, ClaimVolume)}
     return {
-        volume["Name"]: volume["Mountpoint"] if volume["Driver"] == "local" and not volume.get("Options") else None
+        volume["Name"]: local_directory(volume)
         for volume in await engine.volumes()
         if volume["Name"] in claimed or owner.owns(volume.get("Labels"))
     }
+
+
+def local_directory(volume: Mapping[str, Any]) -> str | None:
+    """A volume's directory. Volumes of other drivers, or with mount options, have none: their data is elsewhere."""
+    return volume["Mountpoint"] if volume["Driver"] == "local" and not volume.get("Options") else None
 
 
 async def volume_directories(engine: Engine, owner: Owner, declared: Iterable[Application]) -> dict[str, str]:

@@ -6,6 +6,7 @@ import asyncio
 import shlex
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
+from types import MappingProxyType
 from typing import Protocol
 
 import msgspec
@@ -21,7 +22,9 @@ from core.support.deadlines import Deadline
 from core.support.decodable import decodable
 from core.support.errors import Refusal, Trouble
 from core.support.spelling import counted
+from core.workloads.images import Facts
 from core.workloads.pods.claim_writers import replace_replicas
+from core.workloads.pods.image_volumes import with_image_volumes
 from core.workloads.pods.missing_images import PodCondition, wait_for_pods
 from core.workloads.pods.ownership import apply_owned
 from core.workloads.pods.readiness import diagnose, hide_secrets
@@ -62,8 +65,11 @@ async def recreate_pod(
     *,
     tenant: Tenant = SOLE_TENANT,
     timeout: float = _TIMEOUT,
+    facts: Facts = MappingProxyType({}),
 ) -> None:
-    """Delete all replicas of the pod and wait until their replacements are ready; a bare pod is created again.
+    """Delete all replicas of the pod and wait until their replacements are ready.
+
+    A bare pod is created again, for which the `facts` of its images are needed.
 
     Raises:
         Refusal: the pod is not deployed. Trouble: the new replicas are not ready in time, or an image is unavailable;
@@ -86,7 +92,7 @@ async def recreate_pod(
             timeout=timeout,
             tenant=tenant,
         )
-        await apply_owned(cluster, manifest, tenant.owned_by(pod.name))
+        await apply_owned(cluster, with_image_volumes(manifest, pod, facts), tenant.owned_by(pod.name))
     desired = await _desired_replicas(cluster, pod, tenant.namespace)
     recreated = PodCondition(
         partial(_all_recreated, uids=uids, desired=desired), lambda row: row.metadata.uid not in uids

@@ -172,16 +172,26 @@ async def _create_claim(cluster: Cluster, manifest: Manifest, tenant: Tenant, re
         if tenant.is_shared:
             report(f"claim {name} waits for a volume: the cluster has no default storage class", "warning")
         else:
-            manifest = await _with_local_volume(cluster, manifest, tenant, report, pool)
+            node = await _find_least_used_worker(cluster, pool)
+            manifest = await _with_local_volume(cluster, manifest, tenant, report, node)
     await apply_owned(cluster, manifest, tenant.owns)
     report(f"claim {name}: created with {_size(manifest)} of storage; it is kept when its pod is removed")
 
 
+async def create_on_node(
+    cluster: Cluster, tenant: Tenant, pod: str, volume: ClaimVolume, report: Report, *, node: str
+) -> None:
+    """Create a claim, unless it exists, with its data in `LOCAL_DATA_DIRECTORY` of this node."""
+    manifest = _claim(pod, volume, tenant, read_only=False)
+    if await cluster.get(await cluster.path_of(manifest)) is None:
+        await apply_owned(cluster, await _with_local_volume(cluster, manifest, tenant, report, node), tenant.owns)
+
+
 async def _with_local_volume(
-    cluster: Cluster, manifest: Manifest, tenant: Tenant, report: Report, pool: str | None
+    cluster: Cluster, manifest: Manifest, tenant: Tenant, report: Report, node: str
 ) -> Manifest:
     """The claim with a new volume on one worker's disk; without one, the pod would stay pending."""
-    name, node = manifest["metadata"]["name"], await _find_least_used_worker(cluster, pool)
+    name = manifest["metadata"]["name"]
     await apply_owned(cluster, local_volume(manifest, node), tenant.owns)
     report(f"claim {name}: its data is stored only on the disk of {node}, in {LOCAL_DATA_DIRECTORY}", "warning")
     return manifest | {"spec": manifest["spec"] | {"storageClassName": "", "volumeName": local_volume_name(name)}}

@@ -18,6 +18,7 @@ from core.model.schema.pod import KubernetesPod
 from core.model.schema.providers.kubeconfig import Kubeconfig, PublicService
 from core.model.schema.release import HelmRelease
 from core.store.surroundings import surroundings
+from core.workloads.images import PodImages
 from core.workloads.object_reference import reference_to
 from core.workloads.pods.shared_lists import SharedLists
 from core.workloads.tenant import SOLE_TENANT, Labels, Tenant
@@ -47,7 +48,8 @@ class WorkloadContext:
     offer. `tenant` identifies the environment's objects, and `publish` is how ports are exposed without gateways.
     `lists` shares requests between the steps of all pods. `raw_objects` are kind and name of the objects that manifests
     declare in the pods' namespace. The plan of a context that `is_blind` gives no template a secret or the cluster.
-    Without `rollouts`, a new version is not watched.
+    Without `rollouts`, a new version is not watched. Only a run that `ships` the document's versions refuses one for
+    what its `images` declare; others bring back what has run before.
     """
 
     sources: ValueSources
@@ -56,6 +58,8 @@ class WorkloadContext:
     exists: Callable[[], bool]
     gateways: Callable[[], Sequence[GatewayAddress]]
     record: Callable[[str, Sequence[Endpoint]], None]
+    images: PodImages
+    ships: bool = True
     ports: AvailablePorts = ALL_PORTS
     tenant: Tenant = SOLE_TENANT
     publish: PublicService = "LoadBalancer"

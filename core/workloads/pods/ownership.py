@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterable, Mapping
-from typing import Protocol
 
 from core.kube.client.api import Cluster, Object
 from core.kube.client.errors import Conflict
@@ -17,14 +16,6 @@ _MAX_ATTEMPTS = 20
 _RENAME = "give the component another name"
 
 FROM_ANOTHER_HOME = "if that is this one in another home, `gondolier abandon` it here and `gondolier import` its export"
-
-
-class NameChecker(Protocol):
-    """A reconciler that creates objects, and can check their names in advance."""
-
-    async def check_names(self) -> None:
-        """Raise `Refusal` if a foreign object has a name that this reconciler needs."""
-        ...
 
 
 def labels_of(live: Object) -> Labels:

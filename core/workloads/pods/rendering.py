@@ -167,7 +167,7 @@ def _pod_spec(pod: KubernetesPod, variables: Variables, tenant: Tenant) -> Manif
 
 def _volumes(pod: KubernetesPod) -> list[Manifest]:
     return [
-        {"name": volume_name(application.name, path)} | _volume(volume)
+        {"name": volume_name(application.name, path)} | volume_source(volume)
         for application in pod.applications
         for path, volume in sorted(application.volumes.items())
     ]
@@ -218,11 +218,16 @@ def _owned_volumes(application: Application) -> dict[str, int]:
     }
 
 
+def chown_name(application: Application) -> str:
+    """The name of the init container that gives an application's claims to their `owner`."""
+    return _shorten(f"own-{application.name}", application.name)
+
+
 def _chown_container(application: Application) -> Manifest:
     owned = _owned_volumes(application)
     command = " && ".join(f"chown {user} {shlex.quote(path)}" for path, user in owned.items())
     return {
-        "name": _shorten(f"own-{application.name}", application.name),
+        "name": chown_name(application),
         "image": application.image,
         "command": ["sh", "-c", escape_for_kubelet(command)],
         "securityContext": {"runAsUser": 0},
@@ -328,7 +333,8 @@ def volume_name(application: str, path: str) -> str:
     return _shorten(application, f"{application}:{path}")
 
 
-def _volume(volume: DockerVolume) -> Manifest:
+def volume_source(volume: DockerVolume) -> Manifest:
+    """The fields of a pod's volume, apart from its name."""
     if isinstance(volume, HostPathVolume):
         return {"hostPath": {"path": volume.path}}
     if isinstance(volume, ClaimVolume):

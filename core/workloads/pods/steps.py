@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
@@ -21,7 +21,6 @@ from core.workloads.pods.endpoints import pod_endpoints
 from core.workloads.pods.external_addresses import Addresses, external_endpoints
 from core.workloads.pods.host import PodHost
 from core.workloads.pods.jobs.steps import schedule_steps, version_steps
-from core.workloads.pods.ownership import NameChecker
 from core.workloads.pods.policies import Policies
 from core.workloads.pods.process_settings import extra_time_to_stop
 from core.workloads.pods.publishing import Publishing
@@ -51,6 +50,7 @@ def _steps(context: WorkloadContext, pod: KubernetesPod, timeout: float) -> list
     services, settings = Services(context, pod), SecretsAndFiles(context, pod)
     hooks = _hooks(context, pod, workload, timeout)
     timeout += extra_time_to_stop(pod)
+    checks = (claims.check_names, settings.check_names, workload.check_names, workload.check_images)
     advice = {
         Phase.SECRETS_AND_FILES: settings.advice,
         Phase.CLAIMS: claims.advice,
@@ -63,7 +63,7 @@ def _steps(context: WorkloadContext, pod: KubernetesPod, timeout: float) -> list
         return replace(plain, advice=advice.get(phase))
 
     steps = [
-        step(Phase.SERVICES, f"services of {name}", NameCheck(services, (claims, settings, workload))),
+        step(Phase.SERVICES, f"services of {name}", FirstChecks(services, checks)),
         step(Phase.PUBLISH, f"published ports of {name}", Publishing(context, pod)),
         step(Phase.CLAIMS, f"volume claims of {name}", claims),
         step(Phase.SECRETS_AND_FILES, f"secrets and files of {name}", settings),
@@ -128,14 +128,14 @@ def _hooks(context: WorkloadContext, pod: KubernetesPod, workload: Reconciler, t
 
 
 @dataclass(frozen=True, slots=True)
-class NameCheck:
-    """Wraps a pod's first reconciler and checks all names, so that nothing is created if any name is taken."""
+class FirstChecks:
+    """Wraps a pod's first reconciler, so that nothing is changed if a name is taken or an image is refused."""
 
     reconciler: Reconciler
-    checkers: Sequence[NameChecker]
+    checks: Sequence[Callable[[], Awaitable[None]]]
 
     async def probe(self) -> Sequence[Change]:
-        results = await asyncio.gather(*(checker.check_names() for checker in self.checkers), return_exceptions=True)
+        results = await asyncio.gather(*(check() for check in self.checks), return_exceptions=True)
         if failed := next((result for result in results if result is not None), None):
             raise failed
         return await self.reconciler.probe()

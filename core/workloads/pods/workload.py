@@ -18,9 +18,11 @@ from core.model.schema.pod import KubernetesPod
 from core.support.deadlines import awaiting_turn
 from core.support.errors import Transient, Unknown
 from core.workloads.gitops import rivalries
+from core.workloads.images import Facts, refuse_uncovered
 from core.workloads.object_reference import ObjectRef
 from core.workloads.pods.claim_writers import wait_for_previous_writers
 from core.workloads.pods.context import WorkloadContext
+from core.workloads.pods.image_volumes import with_image_volumes
 from core.workloads.pods.ownership import (
     apply_owned,
     describe_object,
@@ -78,6 +80,28 @@ class Workload:
                 fix = f"remove its label {ID}, or give the component another name"
                 raise foreign_objects_error(adoptable, self._context.name, fix)
 
+    async def check_images(self) -> None:
+        """Raise `Refusal` if it is known without a pull that a new version would lose the data of its images."""
+        if await self._ships_new_version():
+            refuse_uncovered(self._pod.name, self._pod.applications, await self._context.images.known(self._pod))
+
+    async def read_images(self, report: Report) -> Facts:
+        """What the pod's images declare. Raises `Refusal` if one is missing, or a new version would lose its data."""
+        facts = await self._context.images.read(self._pod, report)
+        if await self._ships_new_version():
+            refuse_uncovered(self._pod.name, self._pod.applications, facts)
+        return facts
+
+    async def _ships_new_version(self) -> bool:
+        if not (self._context.ships and self._context.exists()):
+            return self._context.ships
+        live = await self.live()
+        try:
+            desired = self.desired(live, generate=False)
+        except Unknown:
+            return True
+        return desired is not None and digest_of(desired) not in map(_digest, live.values())
+
     async def probe(self) -> Sequence[Change]:
         live = await self.live() if self._context.exists() else {}
         name = partial(ObjectRef, namespace=self._context.tenant.namespace, name=self._pod.name)
@@ -101,6 +125,8 @@ class Workload:
         for warning in await self.advice():
             report(warning, "warning")
         cluster, live = await self._context.cluster(), await self.live()
+        if desired is not None and _needs_new_template(desired, live.get(desired["kind"])):
+            desired = with_image_volumes(desired, self._pod, await self.read_images(report))
         for kind in [live_kind for live_kind in live if not desired or live_kind != desired["kind"]]:
             await _remove(cluster, kind, live[kind], report)
         if desired is not None:
@@ -119,7 +145,7 @@ class Workload:
         if live is not None and not _differs(desired, live):
             return
         await wait_for_previous_writers(cluster, self._context.tenant, self._pod)
-        if live is not None and desired["kind"] != "Pod" and _digest(live) == digest_of(desired):
+        if live is not None and not _needs_new_template(desired, live):
             replicas = desired["spec"]["replicas"]
             uid = live["metadata"]["uid"]
             before = await scale(
@@ -199,6 +225,13 @@ def _differs(desired: Manifest, live: Object) -> bool:
         # A bare pod that has ended, for example because it was evicted, is not restarted by Kubernetes.
         return live.get("status", {}).get("phase") in ("Succeeded", "Failed")
     return bool(live["spec"].get("replicas", 1) != desired["spec"]["replicas"])
+
+
+def _needs_new_template(desired: Manifest, live: Object | None) -> bool:
+    """Whether more than the number of replicas is written; a bare pod that has ended is created again."""
+    if live is None or _digest(live) != digest_of(desired):
+        return True
+    return desired["kind"] == "Pod" and _differs(desired, live)
 
 
 def _needs_recreate_strategy(desired: Manifest, live: Object) -> bool:

@@ -134,8 +134,8 @@ async def test_the_start_of_an_id_is_not_mistaken_for_a_name(box: Box, monkeypat
         assert state(box.engine, containers) == before
     short = next(iter(box.engine.images.all)).removeprefix("sha256:")[:6]
     async with box.site().engine() as engine:
-        assert await engine.has_image("nginx:1.29")
-        assert not await engine.has_image(short)
+        assert await engine.image("nginx:1.29")
+        assert not await engine.image(short)
 
 
 async def test_unlabelled_objects_of_older_versions_are_kept(box: Box) -> None:

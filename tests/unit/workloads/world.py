@@ -8,11 +8,15 @@ from typing import Any
 
 import pytest
 
-from core.engine.step import Change, Level
+from core.engine.step import Change, Level, Report
 from core.kube.client.api import Cluster
+from core.model.images.facts import ImageFacts
+from core.model.images.well_known import well_known_facts
 from core.model.ports.endpoint import Endpoint, GatewayAddress
 from core.model.schema.declaration import Declaration
+from core.model.schema.pod import KubernetesPod
 from core.store.vault import Vault
+from core.workloads.images import Facts
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.steps import pod_steps
 from core.workloads.variables import ValueSources
@@ -45,6 +49,16 @@ def application(name: str = "site", **fields: Any) -> Object:
 
 def web(*applications: Object, **fields: Any) -> Object:
     return {"name": "web", "replicas": 2, "applications": list(applications) or [application()]} | fields
+
+
+class WellKnownImages:
+    """Implements `PodImages` without a machine or a registry."""
+
+    async def known(self, pod: KubernetesPod) -> Facts:
+        return {each.name: well_known_facts(each.image) or ImageFacts() for each in pod.applications}
+
+    async def read(self, pod: KubernetesPod, report: Report) -> Facts:
+        return await self.known(pod)
 
 
 class World:
@@ -88,6 +102,7 @@ class World:
             exists=lambda: self.exists,
             gateways=lambda: self.gateways,
             record=record,
+            images=WellKnownImages(),
         )
 
     async def plan(self, declaration: Declaration) -> dict[str, list[Change]]:

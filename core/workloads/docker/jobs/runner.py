@@ -15,9 +15,10 @@ from core.support.errors import NotFound, Refusal, Transient, Trouble, Unreachab
 from core.workloads.docker import labels
 from core.workloads.docker.agent import jobs as agent
 from core.workloads.docker.applications import find_placements
-from core.workloads.docker.configuration import Configuration, archive, container_configuration, container_name
+from core.workloads.docker.configuration import Configuration, container_configuration, container_name
 from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.engine_socket import engine_socket
+from core.workloads.docker.image_volumes import NestedMounts
 from core.workloads.docker.jobs.terminal import attached, unframed
 from core.workloads.docker.volumes import missing_volumes
 from core.workloads.jobs.runs import AlreadyRunning, Launch, Run, Versions, ended_state
@@ -75,11 +76,13 @@ class HostJobs:
         return Versions(declared, live["Config"]["Labels"].get(labels.DIGEST, "?"), live["State"]["StartedAt"])
 
     async def start_declared(self, application: Application, launch: Launch) -> str:
-        model, values = await self._declared(application, generate=True), self._values(application)
+        model = await self._declared(application, generate=True)
         await self._create_volumes(application)
-        files = archive(application, values) if application.files or application.user else b""
+        async with self._context.engine() as engine:
+            nested = await NestedMounts.find(self._context, engine, application)
         async with self._starting(launch) as runs:
-            container, name = await runs.create(asdict(launch), model, files)
+            container, name = await runs.create(asdict(launch), nested.added_to(model), nested.files())
+            await nested.prepare()
             await runs.start(container)
         return name
 

@@ -29,7 +29,7 @@ class Schedules:
 
     async def probe(self) -> Sequence[Change]:
         try:
-            desired = self._desired(generate=False)
+            desired = await self._desired(generate=False)
         except Unknown as unknown:
             return [Change("create", f"schedules of {self._pod.name}", after=unknown.details)]
         live = await self._live()
@@ -37,12 +37,12 @@ class Schedules:
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         cluster, live = await self._context.cluster(), await self._live()
-        for manifest in (manifest for manifest in self._desired(generate=True) if _differs(manifest, live)):
+        for manifest in (manifest for manifest in await self._desired(generate=True) if _differs(manifest, live)):
             await apply_owned(cluster, manifest, self._context.tenant.owned_by(self._pod.name))
             report(f"CronJob {manifest['metadata']['name']} runs at `{manifest['spec']['schedule']}`, in UTC")
 
-    def _desired(self, *, generate: bool) -> list[Manifest]:
-        pod, workload = self._pod, PodJobs(self._context, self._pod).declared(generate=generate)
+    async def _desired(self, *, generate: bool) -> list[Manifest]:
+        pod, workload = self._pod, await PodJobs(self._context, self._pod).as_installed(generate=generate)
         return [
             cron_manifest(self._context.tenant, pod.name, Launch.of_schedule(application, job), workload, job.schedule)
             for application in pod.applications

@@ -46,7 +46,7 @@ class PreviousObjects:
 
     async def write(self, workload: Object) -> None:
         """Copy the workload, and the pod's other objects as they are now."""
-        objects = [_as_manifest(workload | {"apiVersion": API_VERSIONS[workload["kind"]]}), *await self._companions()]
+        objects = [as_manifest(workload | {"apiVersion": API_VERSIONS[workload["kind"]]}), *await self._companions()]
         packed, cluster = zlib.compress(msgspec.json.encode(objects)), await self._context.cluster()
         parts = [packed[start : start + _PART_BYTES] for start in range(0, len(packed), _PART_BYTES)]
         for number, part in reversed(list(enumerate(parts))):
@@ -87,7 +87,7 @@ class PreviousObjects:
         version, resource = _COMPANIONS[kind]
         listed: Sequence[Object] = await cluster.list(self._context.path(version, resource), dict, labels=selector)
         own = (each for each in listed if self._is_ours(labels_of(each)) and labels_of(each).keys() & _OF_VERSION)
-        return [_as_manifest(each | {"apiVersion": version, "kind": kind}) for each in own]
+        return [as_manifest(each | {"apiVersion": version, "kind": kind}) for each in own]
 
     async def _parts(self) -> list[AnyRow]:
         context = self._context
@@ -116,7 +116,7 @@ def _key(manifest: Object) -> tuple[str, str]:
     return manifest["kind"], manifest["metadata"]["name"]
 
 
-def _as_manifest(live: Object) -> Object:
+def as_manifest(live: Object) -> Object:
     """An object without what the cluster has written about it; a bare pod may go to another node."""
     metadata = {key: live["metadata"].get(key) or {} for key in ("name", "namespace", "labels", "annotations")}
     manifest = {key: value for key, value in live.items() if key != "status"} | {"metadata": metadata}

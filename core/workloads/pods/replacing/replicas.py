@@ -21,6 +21,7 @@ from core.kube.rows.status_text import pod_ready
 from core.model.schema.pod import KubernetesPod
 from core.support.deadlines import Deadline
 from core.support.errors import Refusal
+from core.workloads.images import ImageUnavailable, UncoveredVolume
 from core.workloads.pods.claim_writers import stop_replicas
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import apply_owned
@@ -85,6 +86,15 @@ class Replicas:
             await self._previous.write(live)
 
     async def try_out(self, report: Report) -> None:
+        await self._pull_first(report)
+        try:
+            await self._workload.read_images(report)
+        except ImageUnavailable as missing:
+            raise BadVersion("image not available", missing.details, fix=IMAGE_FIX) from None
+        except UncoveredVolume as refusal:
+            raise BadVersion("the new version is refused", refusal.what.splitlines(), fix=refusal.fix) from None
+
+    async def _pull_first(self, report: Report) -> None:
         live, desired = await self._live_and_desired()
         if live is None or self._runs_beside(live) or _images(desired) <= _images(live):
             return
