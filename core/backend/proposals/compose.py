@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import count
 from pathlib import Path
@@ -12,12 +13,15 @@ from core.backend.proposals.compose_files import absolute, read_project
 from core.backend.proposals.document import CLUSTER
 from core.backend.proposals.interview import Interview
 from core.backend.proposals.logins import portable_path
-from core.model.compose.conversion import ALL, Conversion, convert
+from core.machines.images.registry import registry_facts
+from core.model.compose.conversion import ALL, MAX_SERVICES, Conversion, convert
+from core.model.compose.image_volumes import named_images
 from core.model.compose.ports import web_ports
 from core.model.compose.project import Note, Project, Target
+from core.model.images.facts import ImageFacts
 from core.store.keys import write_private
 from core.store.settings import read_settings, settings_file
-from core.support.errors import Refusal
+from core.support.errors import Refusal, Trouble
 from core.support.spelling import counted, name_advice
 
 
@@ -32,7 +36,8 @@ class Composition:
     @classmethod
     async def read(cls, interview: Interview) -> Composition:
         project, notes = await read_project(interview.request.compose)
-        return cls(interview, project, tuple(notes))
+        project, unread = await with_images(project)
+        return cls(interview, project, (*notes, *unread))
 
     @property
     def can_have_domain(self) -> bool:
@@ -84,6 +89,22 @@ class Composition:
         if not (number.isascii() and number.isdecimal() and len(number) < 6 and 0 < int(number) < 65536):
             raise Refusal(f"`{wish}` names no single port", fix=f"write {key}:PORT, with the container's number")
         return key, int(number)
+
+
+async def with_images(project: Project) -> tuple[Project, list[Note]]:
+    """The project with what registries tell of its images, and a note about those of which nothing is known."""
+
+    async def read(image: str) -> ImageFacts | None:
+        with suppress(Trouble):
+            return await registry_facts(image)
+        return None
+
+    names = sorted(set(named_images(project)))[:MAX_SERVICES]
+    answers = zip(names, await asyncio.gather(*map(read, names)), strict=True)
+    project = replace(project, images={name: facts for name, facts in answers if facts})
+    unread = ", ".join(name for name in names if not project.facts(name))
+    text = f"no registry has described {unread}: if an image declares a volume, `up` prints the line to add"
+    return project, [Note(ALL, "changed", text)] if unread else []
 
 
 def _fits(file: Path, text: str) -> bool:

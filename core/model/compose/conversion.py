@@ -52,10 +52,14 @@ def convert(project: Project, target: Target, reserved: Collection[str] = ()) ->
     choose_names(running, reserved, target)
     convert_ports(running, project, target)
     remaining = order_services(running)
+    for service in remaining:
+        mounts.cover_image(service)
     secrets = _finish(remaining, target)
     for service in running:
         report_leftovers(service, project.data, target)
     applications = [*remaining, *(() if target.docker else fillers(remaining, project, reserved))]
+    for filler in applications[len(remaining) :]:
+        mounts.cover_image(filler)
     notes = [*(note for service in services for note in service.notes), *_general_notes(remaining, target)]
     replicas = {service.name: service.replicas for service in applications}
     return Conversion(tuple(map(_application, applications)), replicas, secrets, tuple(dict.fromkeys(notes)))

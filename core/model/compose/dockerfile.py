@@ -1,4 +1,4 @@
-"""What a Dockerfile plainly says: the ports that it exposes, and what it copies where. Variables are not expanded."""
+"""What a Dockerfile plainly says: its base, volumes and ports, and what it copies where. Variables are not expanded."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from core.model.compose.project import Data, Project
 from core.model.host_data import is_within
 
-_INSTRUCTION = re.compile(r"(?im)^[ \t]*(FROM|WORKDIR|COPY|ADD|EXPOSE)[ \t]+(.*)")
+_INSTRUCTION = re.compile(r"(?im)^[ \t]*(FROM|WORKDIR|COPY|ADD|EXPOSE|VOLUME)[ \t]+(.*)")
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,6 +44,21 @@ def exposed(build: Data, project: Project) -> list[str]:
     return [word for verb, words in _instructions(build, project) if verb == "EXPOSE" for word in words]
 
 
+def final_stage(build: Data, project: Project) -> tuple[str, list[str]]:
+    """The image that the result builds on, and the volumes that its stages add; "" if the base is not known."""
+    stages, stage = dict[str, tuple[str, list[str]]](), ("", list[str]())
+    for verb, words in _instructions(build, project):
+        plain = [word for word in words if not word.startswith("--")] or [""]
+        if verb == "FROM":
+            base, volumes = stages.get(
+                plain[0].lower(), ("" if "$" in plain[0] or plain[0] == "scratch" else plain[0], [])
+            )
+            stage = stages[plain[-1].lower() if plain[1:] else ""] = base, list(volumes)
+        elif verb == "VOLUME":
+            stage[1].extend(word for each in plain for word in re.split(r'[",]+', each) if word and "$" not in word)
+    return stages.get(build["target"].lower(), stage) if build.get("target") else stage
+
+
 def copies(build: Data, project: Project) -> Iterator[Copy]:
     """The copies of all stages; a stage that builds on another one keeps its working directory."""
     instructions, folders, stage = _instructions(build, project), {"": ""}, ""
@@ -55,7 +70,7 @@ def copies(build: Data, project: Project) -> Iterator[Copy]:
             folders[stage] = folders.get(plain[0], "")
         elif verb == "WORKDIR":
             folders[stage] = "" if "$" in plain[0] else posixpath.join(folders[stage], plain[0])
-        elif verb != "EXPOSE":
+        elif verb in ("COPY", "ADD"):
             place = "." if "$" in plain[-1] else posixpath.normpath(posixpath.join(folders[stage], plain[-1]))
             is_inner = any(word.startswith("--from") for word in words)
             paths = (posixpath.normpath(posixpath.join(build["context"], word.lstrip("/"))) for word in plain[:-1])

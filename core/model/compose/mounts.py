@@ -12,12 +12,14 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from core.model.checks.host_paths import is_permitted
 from core.model.compose.dockerfile import copies
+from core.model.compose.image_volumes import uncovered_paths
 from core.model.compose.names import label
+from core.model.compose.order import IDLE
 from core.model.compose.project import ENGINES, Data, LocalFile, Project, Service, Source, Target
 from core.model.host_data import is_system_path, is_within
+from core.model.images.coverage import CLAIM_SIZE
 from core.model.schema.container_settings import MAX_FILE_BYTES, SHARED_MEMORY, account_ids
 
-CLAIM_SIZE = "10Gi"
 MAX_FILES = 50
 """Of one mounted folder; more belong into an image."""
 
@@ -53,6 +55,19 @@ class Mounts:
         for kind in ("secrets", "configs"):
             for entry in service.take(kind, ()):
                 self._granted(service, kind, entry)
+
+    def cover_image(self, service: Service) -> None:
+        """Give the volumes of a service's image claims; temporary volumes if each container has data of its own."""
+        is_idle = [*service.fields["entrypoint"], *service.fields.get("command", ())][1:] == IDLE
+        for path in uncovered_paths(service, self._project):
+            if is_idle or service.replicas > 1 or (service.build and _DEPENDENCIES.search(path)):
+                service.fields["volumes"][path] = {"kind": "temporary"}
+                service.note("changed", f"{path}, a volume of its image, is temporary")
+            else:
+                wanted, identity = f"{service.key}-{posixpath.basename(path)}", f"{service.key}:{path}"
+                claim = self._claim(service, path, identity, wanted, read_only=False)
+                service.note("changed", f"{path}, a volume of its image, is the claim {claim}")
+                service.copying_paths.add(path)
 
     def _mounts(self, service: Service, read_only: bool = False) -> Iterator[Data]:
         """Its own come last, and so replace those of `volumes_from`; Compose has refused a circle."""

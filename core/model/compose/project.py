@@ -8,6 +8,9 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
+from core.model.images.facts import ImageFacts
+from core.model.images.well_known import well_known_facts
+
 Data = dict[str, Any]
 
 Weight = Literal["changed", "to do", "less strict", "left out"]
@@ -49,11 +52,19 @@ class Source:
 
 @dataclass(frozen=True, slots=True)
 class Project:
-    """The output of `docker compose config`, the `folder` of its first file, and a way to `look` at paths."""
+    """The output of `docker compose config`, the `folder` of its first file, and a way to `look` at paths.
+
+    `images` has what the registries have told of the images that it names.
+    """
 
     data: Data
     folder: str
     look: Callable[[str], Source]
+    images: Mapping[str, ImageFacts] = field(default_factory=dict)
+
+    def facts(self, image: str) -> ImageFacts | None:
+        """What the registry has told of an image, or else what is well known."""
+        return self.images.get(image) or well_known_facts(image)
 
 
 @dataclass(frozen=True, slots=True)
