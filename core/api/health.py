@@ -24,9 +24,12 @@ REACHABLE = "Reachable"
 MACHINES_ANSWER, DAEMONS_RUNNING, DISKS_HAVE_ROOM = "MachinesAnswer", "DaemonsRunning", "DisksHaveRoom"
 NO_PRESSURE, JOBS_SUCCEED, HOST_CERTIFICATES_VALID = "NoPressure", "JobsSucceed", "HostCertificatesValid"
 BACKUPS_ON_SCHEDULE = "BackupsOnSchedule"
+
+DATA_PERSISTENT = "DataPersistent"
+"""The condition type for data that the next container would lose. It is present only while false."""
 NONE_ANSWERS = "NoneAnswers"
 """The reason of `MachinesAnswer` if none does; then this computer may be the one that is cut off."""
-SELF_EXPLAINING = (DAEMONS_RUNNING, DISKS_HAVE_ROOM, NO_PRESSURE, JOBS_SUCCEED)
+SELF_EXPLAINING = (DAEMONS_RUNNING, DISKS_HAVE_ROOM, NO_PRESSURE, JOBS_SUCCEED, DATA_PERSISTENT)
 """The conditions that name a cause. They are no outage themselves: containers outlive their daemons."""
 NOT_CHECKED = "not checked yet"
 _WORST_FIRST: tuple[Health, ...] = ("down", "degraded", "unknown", "well")

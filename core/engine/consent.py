@@ -16,6 +16,9 @@ LOSS_PROBE_TIMEOUT = 60.0
 WRITES_SINCE = "writes since"
 """Begins the text of a roll-back's loss, which always needs consent."""
 
+ANONYMOUS = "anonymous volume"
+"""Begins the text of the loss of such a volume, which always needs consent too: no document shows that it is there."""
+
 
 class NotAccepted(Refusal):
     """Something would be lost permanently, and the user has not accepted that."""
@@ -26,7 +29,7 @@ class NotAccepted(Refusal):
 
 @dataclass(frozen=True, slots=True)
 class Consent:
-    """The `names` of the losses that a user accepts; where consent is not `needed`, every loss is allowed.
+    """The `names` of the losses that a user accepts; where consent is not `needed`, most losses are allowed.
 
     `planned` are the losses that were known before the run.
     """
@@ -37,14 +40,13 @@ class Consent:
 
     def missing(self, losses: Sequence[Loss]) -> list[Loss]:
         """The losses that are not allowed; accepting a loss by name also accepts the losses nested in it."""
-        if not self.needed:
-            return []
+        asked = losses if self.needed else [loss for loss in losses if loss.text.startswith(ANONYMOUS)]
         accepted = [loss for loss in (*self.planned, *losses) if loss.name in self.names]
-        return [loss for loss in losses if loss.name not in self.names and not _is_nested(loss, accepted)]
+        return [loss for loss in asked if loss.name not in self.names and not _is_nested(loss, accepted)]
 
 
 CONSENT_NOT_REQUIRED = Consent()
-"""Every loss is allowed."""
+"""Every loss is allowed, except that of an anonymous volume."""
 
 
 def unique_losses(losses: Iterable[Loss]) -> list[Loss]:

@@ -11,8 +11,10 @@ from core.catalogue.kept_images import images_after, kept_image_warnings, save_i
 from core.engine.run import Run, RunRequest, Stage
 from core.engine.step import Change, Graph, Report, Step
 from core.environment.applications.variables import variables_of
+from core.environment.applications.workload_contexts import workload_contexts
 from core.environment.backups.volumes.restore_request import forget_outdated
 from core.environment.context import EnvironmentContext
+from core.environment.data_migration.guarding import guarded
 from core.environment.docker_hosts.actions import HOST_ACTIONS, act_on_host
 from core.environment.machine_ownership import adopt_encryption_keys
 from core.environment.plan.graph import deployment_graph
@@ -221,13 +223,18 @@ def live_action(
 
     async def stage(report: Report) -> Graph:
         _report_simulated(context, report)
-        return live_graph(context, component, application, action)
+        return await live_graph(context, component, application, action)
 
     return Run(context.store, RunRequest(context.name, action, record.document or "", base=record.version), [stage])
 
 
-def live_graph(context: EnvironmentContext, component: str, application: str, action: str) -> Graph:
-    """The one step of an action that does not change the document."""
+def discards_containers(environment: Environment, place: str, action: str) -> bool:
+    """Whether a live action gives "COMPONENT" or "COMPONENT/APPLICATION" new containers."""
+    return action.startswith("recreate-") or isinstance(environment.component(place.partition("/")[0]), KubernetesPod)
+
+
+async def live_graph(context: EnvironmentContext, component: str, application: str, action: str) -> Graph:
+    """The step of an action that does not change the document; anonymous volumes count if the context is observed."""
     holder = context.environment.component(component)
 
     async def on_host(report: Report) -> None:
@@ -238,7 +245,8 @@ def live_graph(context: EnvironmentContext, component: str, application: str, ac
             await _act_on_pod(context, holder, action, report)
 
     perform = on_pod if isinstance(holder, KubernetesPod) else on_host
-    return Graph.of([_once(component, application or component, action, perform)])
+    graph = Graph.of([_once(component, application or component, action, perform)])
+    return await guarded(context, graph) if discards_containers(context.environment, component, action) else graph
 
 
 def _report_simulated(context: EnvironmentContext, report: Report) -> None:
@@ -251,7 +259,9 @@ async def _act_on_pod(context: EnvironmentContext, pod: KubernetesPod, action: s
     api = await context.api(pod.cluster)()
     if action == "recreate-pod":
         # As it is declared with the catalogue's applications filled in.
-        await recreate_pod(api, pod, variables_of(context, pod), report, tenant=context.tenant)
+        workloads = next(each for each in workload_contexts(context) if pod in each.pods)
+        facts = await workloads.images.read(pod, report) if pod.effective_workload == "Pod" else {}
+        await recreate_pod(api, pod, variables_of(context, pod), report, tenant=context.tenant, facts=facts)
     else:
         await restart_containers(api, pod, variables_of(context, pod), context.run_patiently_on, report)
 

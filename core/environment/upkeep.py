@@ -21,6 +21,7 @@ from core.engine.run import Run, RunRequest, Stage
 from core.engine.step import Graph, Report, Step
 from core.environment.backups.volumes.restore_request import refuse_unfinished_volumes
 from core.environment.context import EnvironmentContext
+from core.environment.data_migration.guarding import guarded
 from core.environment.docker_hosts.resuming import resuming_step
 from core.environment.host_context import HostContext
 from core.environment.machine_ownership import refuse_foreign_machines
@@ -79,7 +80,7 @@ class Upkeep:
             return Graph.of(self._api_steps())
         upkeep = await ClusterUpkeep.observe(owner, self.nodes, self._reboots)
         await upkeep.refuse_unsafe()
-        return self._cluster_graph(upkeep)
+        return await self._cluster_graph(upkeep)
 
     def _refuse_absent(self) -> None:
         if not self.resumes and not any(node.name in self.context.facts for node in self.nodes):
@@ -102,9 +103,9 @@ class Upkeep:
         owner = self._owner
         return [replace(api_step(owner), deadline=BOOT_SECONDS)] if isinstance(owner, ClusterContext) else []
 
-    def _cluster_graph(self, upkeep: ClusterUpkeep) -> Graph:
+    async def _cluster_graph(self, upkeep: ClusterUpkeep) -> Graph:
         upkeep.context.update_order = upkeep.order()
-        return ordered(self.context, upkeep.steps(), UPKEEP_RULES)
+        return await guarded(self.context, ordered(self.context, upkeep.steps(), UPKEEP_RULES))
 
     def _host_graph(self, host: HostContext) -> Graph:
         async def warn(report: Report) -> None:
@@ -137,7 +138,7 @@ class Upkeep:
         owner = self._owner
         if isinstance(owner, HostContext):
             return self._host_graph(owner)
-        return self._cluster_graph(await ClusterUpkeep.observe(owner, self.nodes, self._reboots))
+        return await self._cluster_graph(await ClusterUpkeep.observe(owner, self.nodes, self._reboots))
 
     def finish(self) -> None:
         """Forget the reboots of a run that has succeeded, so that the same command reboots the machines again."""

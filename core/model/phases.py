@@ -180,6 +180,7 @@ class Phase(Enum):
     ALERTS_AGENT = _Row("alerts-agent", _MACHINE, _S.DOCKER, "agent for alerts")
     DOCKER_NETWORK = _Row("network", _COMPONENT, _S.DOCKER, "network of the containers", _T.RESTARTS)
 
+    ANONYMOUS_VOLUMES = _Row("anonymous-volumes", _COMPONENT, _S.VOLUMES, "move data into claims", _T.SAFEGUARDS)
     BIND_VOLUMES = _Row("volumes", _COMPONENT, _S.VOLUMES, "bind volumes to their data", _T.SAFEGUARDS)
     LOST_VOLUMES = _Row("lost-data", _COMPONENT, _S.VOLUMES, "check for lost volumes", _T.SAFEGUARDS)
     LOST_DOCKER_VOLUMES = _Row("lost-data", _MACHINE, _S.VOLUMES, "check for lost volumes")

@@ -25,6 +25,7 @@ from core.engine.consent import Consent, NotAccepted, loss_lines
 from core.engine.lock import hold_lock, require_no_active_run
 from core.engine.run import Run, RunRequest, Stage
 from core.engine.step import Graph, Level, Loss, Report
+from core.environment.anonymous_volumes.finding import visible_volumes
 from core.environment.backups.choosing import choose_backup, is_single_file
 from core.environment.backups.coverage import record_restored
 from core.environment.backups.freshness import record_verified
@@ -202,6 +203,9 @@ class Restores:
         await preflight(rolled_back(context, targets) if roll_back else context)
         losses = [loss for target in targets for loss in await restore_losses(context.clusters[target.cluster], target)]
         losses += [*await volume_losses(context, source), *await empty_volume_losses(context, source, targets)]
+        losses += [
+            each.loss for each in await visible_volumes(context) if each.has_data and each.component in context.clusters
+        ]
         return targets, await self._consent(context.name, losses, accepted)
 
     async def _roll_back(

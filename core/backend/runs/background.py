@@ -17,6 +17,7 @@ from core.backend.records import Records
 from core.backend.runs.actions import action_context
 from core.backend.runs.consent import (
     losses_in,
+    observed_live_graph,
     only_ends_protection,
     planned_losses,
     refuse_guarded_removals,
@@ -50,8 +51,6 @@ class Runs:
         self._documents = documents
 
     async def losses(self, environment: str, component: str = "", action: str = "") -> Sequence[Loss]:
-        if action in LIVE:
-            return ()
         if action:
             # A client of a server asks this before its action joins the queue.
             self._records.check_action(environment, component, action, queued=True)
@@ -63,6 +62,8 @@ class Runs:
                 return ()
             opening = self._records.context(desired)
         async with opening as context:
+            if action in LIVE:
+                return await losses_in(await observed_live_graph(self._records, context, component, action))
             if action in UPKEEP:
                 return await losses_in(await (await Upkeep.open(context, component, action)).checked_graph())
             refuse_guarded_removals(self._records, context)

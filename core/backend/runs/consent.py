@@ -13,6 +13,7 @@ from core.engine.step import Graph, Loss
 from core.environment.context import EnvironmentContext
 from core.environment.plan.graph import planned_steps
 from core.environment.plan.leftovers import removed_components
+from core.environment.runs import discards_containers, live_graph
 from core.model.environment import Environment
 from core.store.protection import is_protected
 from core.support.errors import Refusal, Trouble
@@ -70,6 +71,14 @@ async def planned_losses(context: EnvironmentContext) -> list[Loss]:
     finally:
         # The run that follows must see the machines that the plan assumed to be replaced.
         context.assumed_gone = frozenset()
+
+
+async def observed_live_graph(records: Records, context: EnvironmentContext, place: str, action: str) -> Graph:
+    """The graph of a live action, for its plan and its losses; only one that discards containers asks the machines."""
+    holder, application = records.application_host(context.environment, place)
+    if discards_containers(context.environment, place, action) and not context.facts:
+        await context.observe()
+    return await live_graph(context, holder.name, application, action)
 
 
 async def losses_in(graph: Graph) -> list[Loss]:

@@ -16,6 +16,7 @@ from core.backend.runs.actions import action_context
 from core.backend.runs.consent import (
     consent_to,
     losses_in,
+    observed_live_graph,
     obtain_consent,
     only_ends_protection,
     refuse_removal,
@@ -138,9 +139,10 @@ class ForegroundRuns:
         with records.journal_entry(name, environment, component) as entry:
             async with action_context(records, environment, component, name, times) as context:
                 if name in LIVE:
-                    return await self.execute(
-                        context, await self._live(context, record, component, name), printer, entry
-                    )
+                    run = await self._live(context, record, component, name)
+                    losses = await losses_in(await observed_live_graph(records, context, component, name))
+                    consent = await consent_to(records, environment, losses, consent)
+                    return await self.execute(context, run, printer, entry, consent)
                 if name in UPKEEP:
                     return await self._keep_up(await Upkeep.open(context, component, name), printer, entry, consent)
                 if prepare is not None:

@@ -8,12 +8,13 @@ from core.actions.declared import UPKEEP
 from core.api.home.plans import Plan
 from core.backend.records import Records
 from core.backend.runs.actions import action_context
+from core.backend.runs.consent import observed_live_graph
 from core.backend.runs.counts import scaling_to
 from core.backend.runs.plan_steps import plan_steps
 from core.engine.plan import plan
 from core.environment.plan.graph import planned_steps
 from core.environment.plan.staged_upgrade import choose_nodes
-from core.environment.runs import LIVE, live_graph
+from core.environment.runs import LIVE
 from core.environment.upkeep import Upkeep
 
 
@@ -33,8 +34,7 @@ class Plans:
         self._records.check_action(environment, place, name)
         async with action_context(self._records, environment, place, name, times) as context:
             if name in LIVE:
-                host, application = self._records.application_host(context.declared, place)
-                planned = await plan(live_graph(context, host.name, application, name))
+                planned = await plan(await observed_live_graph(self._records, context, place, name))
             elif name in UPKEEP:
                 planned = await plan(await (await Upkeep.open(context, place, name)).checked_graph())
             else:

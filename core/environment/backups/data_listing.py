@@ -1,15 +1,17 @@
-"""Lists an environment's data: claims, Docker volumes and host paths, whether a backup can have them or not."""
+"""Lists an environment's data: claims, Docker volumes, host paths and anonymous volumes, in backups or not."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
 from core.cluster.context import ClusterContext
 from core.cluster.volumes.host_paths import host_data_paths, inspect_node, may_run_applications
 from core.cluster.volumes.local import ROOTS, VOLUMES, LocalVolume, local_volumes
+from core.environment.anonymous_volumes.finding import anonymous_volumes
+from core.environment.anonymous_volumes.records import AnonymousVolume
 from core.environment.backups.volume_index import Data, Volume, host_path_volume
 from core.environment.context import EnvironmentContext
 from core.environment.host_context import HostContext
@@ -57,7 +59,19 @@ async def list_data(context: EnvironmentContext, component: str) -> Listing:
         if each.is_data and not _is_in_volume(machine, each.path, volumes)
     ]
     others = (each for inspected in by_machine.values() for each in inspected if each.obstacle and not each.is_data)
-    return Listing([*volumes, *host_paths], unseen, no_data | {each.path: each.obstacle for each in others})
+    anonymous = anonymous_data(await anonymous_volumes(context, component))
+    return Listing([*volumes, *host_paths, *anonymous], unseen, no_data | {each.path: each.obstacle for each in others})
+
+
+def anonymous_data(volumes: Iterable[AnonymousVolume]) -> list[Data]:
+    """Those with data, once for all replicas."""
+    filled = {each.name: each for each in volumes if each.has_data}.values()
+    return [
+        Data(
+            Volume("volume", each.component, each.name, each.machine, each.directory), each.obstacle, is_anonymous=True
+        )
+        for each in filled
+    ]
 
 
 def _is_in_volume(machine: str, path: str, volumes: Sequence[Data]) -> bool:

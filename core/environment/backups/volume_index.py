@@ -75,7 +75,7 @@ class Data:
     """A volume, and the `obstacle` that keeps it out of every backup, if there is one.
 
     A claim has a `uid`, and the time when it was `created`. Its directory `is_mounted` by the kubelet if its volume
-    has the type `local`.
+    has the type `local`. A volume `is_anonymous` if its runtime deletes it with its container.
     """
 
     volume: Volume
@@ -83,6 +83,7 @@ class Data:
     uid: str = ""
     created: float = 0
     is_mounted: bool = False
+    is_anonymous: bool = False
 
 
 @dataclass(frozen=True, slots=True)

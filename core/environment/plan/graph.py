@@ -18,6 +18,7 @@ from core.environment.backups.volumes.restore_request import VolumeRestore
 from core.environment.backups.volumes.restore_steps import volume_restore_steps
 from core.environment.cloud_network import cloud_network_steps, former_roles_steps
 from core.environment.context import EnvironmentContext
+from core.environment.data_migration.guarding import guarded
 from core.environment.firewall.advice import with_missing_firewall_warning
 from core.environment.firewall.steps import firewall_steps
 from core.environment.kinds import KINDS
@@ -57,7 +58,8 @@ async def deployment_graph(context: EnvironmentContext, restore: VolumeRestore |
     await context.observe()
     await preflight(context)
     if context.as_installed is None:
-        return ordered(context, await _deployment_steps(context), DEPLOYMENT_RULES)
+        graph = ordered(context, await _deployment_steps(context), DEPLOYMENT_RULES)
+        return await guarded(context, graph, moves_all=context.acts_on is None)
     if context.as_installed.rebuild:
         return ordered(context, await _restore_steps(context, restore), DEPLOYMENT_RULES)
     # The rules that yield are about machines that come or go, and about applications; a rotation has neither.

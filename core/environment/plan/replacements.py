@@ -13,6 +13,7 @@ from core.cluster.spec.layout import Node
 from core.cluster.spec.membership import Member, first_unsafe_change
 from core.engine.step import Graph, Report
 from core.environment.context import EnvironmentContext
+from core.environment.data_migration.guarding import guarded
 from core.environment.order.other_runs import REPLACEMENT_RULES
 from core.environment.order.rule import ordered
 from core.store.replacements import clear_replacement, is_replacement_pending, pending_replacements
@@ -67,7 +68,8 @@ async def replacement_graph(context: EnvironmentContext, groups: Sequence[Replac
                 # It does not answer: nothing can be done on it.
                 context.machines[node.name] = replace(context.machines[node.name], status="error")
         steps += replacement_steps(cluster, nodes, members)
-    return ordered(context, steps, REPLACEMENT_RULES)
+    graph = ordered(context, steps, REPLACEMENT_RULES)
+    return await guarded(context, graph) if steps else graph
 
 
 async def needs_api_first(cluster: ClusterContext, nodes: Sequence[Node]) -> bool:

@@ -10,6 +10,7 @@ from core.api.home.runs import SIMULATED
 from core.cluster.etcd.restore_request import pending_restore
 from core.engine.run import Stage
 from core.engine.step import Graph, Loss, Report, Step
+from core.environment.anonymous_volumes.finding import visible_volumes
 from core.environment.applications.workload_contexts import workload_contexts
 from core.environment.backups.importing import UnlockedExport
 from core.environment.backups.volume_index import Volume
@@ -30,6 +31,7 @@ from core.environment.docker_hosts.steps import docker_context
 from core.environment.machine_ownership import refuse_foreign_machines
 from core.environment.order.other_runs import VOLUME_RULES
 from core.environment.order.rule import ordered
+from core.model.host_data import is_within
 from core.model.phases import Phase
 from core.model.ports.connections import Unit, deployment_unit
 from core.support.errors import Refusal
@@ -71,6 +73,7 @@ async def examine(context: EnvironmentContext, backup: UnlockedExport, source: V
     _refuse_unfinished(context)
     destination = await find_destination(context, source, place, await asyncio.to_thread(backup.size_of, source.member))
     target = destination.volume
+    await _refuse_anonymous_volumes(context, target)
     restore = VolumeRestore(backup, {target: source.member})
     credentials = await asyncio.to_thread(RestoredCredentials, context, restore)
     restore = replace(restore, outdated=credentials.changed_units())
@@ -90,6 +93,16 @@ def _refuse_unfinished(context: EnvironmentContext) -> None:
     if any(map(pending_restore, context.clusters.values())):
         fix = f"`gondolier deploy {context.name}` finishes it"
         raise Refusal("a restore of etcd was interrupted", where=context.name, fix=fix)
+
+
+async def _refuse_anonymous_volumes(context: EnvironmentContext, target: Volume) -> None:
+    """One would hide the restored data from the volume's user, or be deleted with its container."""
+    users = {deployment_unit(*user)[1] or user[0].name for user in declared_users(context.environment, target)}
+    for volume in await visible_volumes(context):
+        is_inside = volume.destination is not None and is_within(str(volume.destination.place), target.directory)
+        is_restarted = volume.owner in users and not target.on_docker_host
+        if volume.component == target.component and (is_inside or is_restarted):
+            raise Refusal(f"{volume.name}: {volume.obstacle}", where=target.title, fix="then restore it")
 
 
 def _origin(context: EnvironmentContext, backup: UnlockedExport, source: Volume, target: Volume) -> str:

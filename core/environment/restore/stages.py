@@ -16,6 +16,7 @@ from core.engine.step import Graph, Report
 from core.environment.backups.restore_source import RestoreSource
 from core.environment.backups.volumes.restore_request import VolumeRestore, plan_volume_restore, record_volume_restore
 from core.environment.context import EnvironmentContext
+from core.environment.data_migration.guarding import guarded
 from core.environment.machine_ownership import adopt_encryption_keys, raise_import_count
 from core.environment.plan.graph import deployment_graph
 from core.environment.restore.checks import Target
@@ -56,7 +57,7 @@ def restore_stages(context: EnvironmentContext, source: RestoreSource, targets: 
         await give_up(context)
         return await deployment_graph(context, volumes)
 
-    return [start_restore, *_reencryption_stages(context, [target.cluster for target in targets])]
+    return [start_restore, *_final_stages(context, [target.cluster for target in targets])]
 
 
 def requested_restore_stages(
@@ -68,7 +69,7 @@ def requested_restore_stages(
         await give_up(context)
         return await deployment_graph(context, volumes)
 
-    return [start_restore, *_reencryption_stages(context, names)]
+    return [start_restore, *_final_stages(context, names)]
 
 
 def recovery_stages(context: EnvironmentContext, name: str) -> list[Stage]:
@@ -81,7 +82,7 @@ def recovery_stages(context: EnvironmentContext, name: str) -> list[Stage]:
         request_restore(context.clusters[name], await new_restore(context.clusters[name], snapshot))
         return await deployment_graph(context)
 
-    return [start_recovery, *_reencryption_stages(context, [name])]
+    return [start_recovery, *_final_stages(context, [name])]
 
 
 async def _observe(context: EnvironmentContext, report: Report) -> None:
@@ -106,8 +107,8 @@ async def _save_current_state(cluster: ClusterContext, report: Report, *, with_v
         report(f"`gondolier restore {snapshot}` undoes this restore{', except in volumes' if with_volumes else ''}")
 
 
-def _reencryption_stages(context: EnvironmentContext, names: Sequence[str]) -> list[Stage]:
-    """Re-encrypt the Secrets with the active key, then remove the borrowed keys from the API servers."""
+def _final_stages(context: EnvironmentContext, names: Sequence[str]) -> list[Stage]:
+    """Re-encrypt the Secrets with the active key, remove the borrowed keys, and give pods the data in their claims."""
 
     def borrowers() -> list[ClusterContext]:
         return [context.clusters[name] for name in names if _keyring(context.clusters[name]).borrowed]
@@ -121,7 +122,11 @@ def _reencryption_stages(context: EnvironmentContext, names: Sequence[str]) -> l
             keyring.configure(keyring.active)
         return await deployment_graph(context) if keyrings else Graph.of(())
 
-    return [reencrypt, drop_borrowed_keys]
+    async def mount_claims(report: Report) -> Graph:
+        """A snapshot may have a workload from before the move of its data into its claim."""
+        return await guarded(context, Graph.of(()), moves_all=True, loses_none=True)
+
+    return [reencrypt, drop_borrowed_keys, mount_claims]
 
 
 def _keyring(cluster: ClusterContext) -> Keyring:

@@ -4,17 +4,26 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 
-from core.api.status import ComponentStatus, DataStatus, NodeStatus
+from core.api.health import DATA_PERSISTENT
+from core.api.status import ComponentStatus, ConditionStatus, DataStatus, NodeStatus
 from core.cluster.agent.gondolier_backup.status import Rehearsal
+from core.cluster.health.conditions import CHECK_TIMEOUT
+from core.environment.anonymous_volumes.in_clusters import find_in_existing
+from core.environment.anonymous_volumes.records import AnonymousVolume
 from core.environment.backups.coverage import with_ages
+from core.environment.backups.data_listing import anonymous_data
 from core.environment.backups.known_data import present_data
 from core.environment.backups.rehearsals.condition import last_rehearsals
 from core.environment.backups.scheduled.machine_status import Statuses
 from core.environment.backups.volume_index import Data, Volume
 from core.environment.context import EnvironmentContext
 from core.machines.host_paths import REMOTE
+from core.model.images.facts import ImageFacts
+from core.model.images.well_known import well_known_facts
+from core.support.errors import Trouble, Unknown
 
 _OUT_OF_REACH = "its cluster's machines are out of reach"
 
@@ -22,13 +31,29 @@ _OUT_OF_REACH = "its cluster's machines are out of reach"
 async def gather_data(context: EnvironmentContext) -> Mapping[str, Sequence[Data]]:
     """The data of each cluster and Docker host; in an existing cluster, the claims of each pod."""
     if context.existing is not None:
+        anonymous = await _well_known_volumes(context)
         return {
-            pod.name: [Data(Volume("claim", pod.name, claim, "", ""), _OUT_OF_REACH) for claim in sorted(pod.claims)]
+            pod.name: [
+                *(Data(Volume("claim", pod.name, claim, "", ""), _OUT_OF_REACH) for claim in sorted(pod.claims)),
+                *anonymous_data(volume for volume in anonymous if volume.owner == pod.name),
+            ]
             for pod in context.environment.pods()
         }
     names = [*context.clusters, *context.hosts]
     listed = await asyncio.gather(*(present_data(context, name) for name in names))
     return {name: data for name, (data, _) in zip(names, listed, strict=True)}
+
+
+async def _well_known_volumes(context: EnvironmentContext) -> list[AnonymousVolume]:
+    """A status is repeated too often to ask registries. If the API does not answer, each pod's condition says so."""
+
+    async def facts_of(image: str) -> ImageFacts | None:
+        return well_known_facts(image)
+
+    with suppress(Trouble, OSError, Unknown):
+        async with asyncio.timeout(CHECK_TIMEOUT):
+            return await find_in_existing(context, facts_of)
+    return []
 
 
 def with_data(
@@ -38,7 +63,13 @@ def with_data(
     host_paths = [each.volume for each in data if each.volume.kind == "host-path" and each.obstacle != REMOTE]
     rehearsals = last_rehearsals(context.store, context.environment, statuses, status.name) if data else []
     ages = tuple(_with_rehearsal(each, rehearsals) for each in with_ages(context, data, statuses))
-    return replace(status, data=ages, nodes=tuple(_with_host_paths(node, host_paths) for node in status.nodes))
+    nodes = tuple(_with_host_paths(node, host_paths) for node in status.nodes)
+    return replace(status, data=ages, nodes=nodes, conditions=(*status.conditions, *_persistence(data)))
+
+
+def _persistence(data: Sequence[Data]) -> tuple[ConditionStatus, ...]:
+    message = "; ".join(f"{each.volume.name}: {each.obstacle}" for each in data if each.is_anonymous)
+    return (ConditionStatus(DATA_PERSISTENT, "False", "AnonymousVolume", message),) if message else ()
 
 
 def _with_rehearsal(data: DataStatus, rehearsals: Sequence[Rehearsal]) -> DataStatus:

@@ -10,6 +10,7 @@
 #   unjoined    machines that a killed run has left before they became members and nodes
 #   stored      values of each cluster in the home
 #   volumes     the volumes in the backup that is restored; in a deployment, those that a restore has unpacked
+#   anonymous   the anonymous volumes with data, each with whether it lies in a claim
 #   bundle      whether programs and images come from a bundle
 #   backups     whether the machines write scheduled backups
 #   firewall    whether the machines have a firewall
@@ -341,3 +342,13 @@ jobs:
     - {kind: KubernetesPod, name: web, cluster: alpha, applications: [
         {<<: *migrating, env: {DATABASE: {kind: connection, component: db, application: main, port: 5432}}}]}
     - {<<: *with-jobs, hostname: larger}
+
+anonymous-volumes:
+  about: >-
+    An earlier release has left data in anonymous volumes: that of the pod db inside its claim, that of the pod web
+    outside of any.
+  provider: inventory
+  before: [*one, *db, *shop]
+  anonymous:
+    - {component: alpha, machine: kube-1, owner: db, in_claim: true}
+    - {component: alpha, machine: kube-1, owner: web, in_claim: false}

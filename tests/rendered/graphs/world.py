@@ -19,6 +19,7 @@ from core.cluster.spec.layout import Node
 from core.cluster.spec.membership import Member
 from core.cluster.spec.node_labels import APPLIED, ROLE_LABEL
 from core.cluster.spec.versions import INSTALLED
+from core.environment.anonymous_volumes.records import AnonymousVolume, within_mount
 from core.environment.context import EnvironmentContext
 from core.machines.observed import HostFacts
 from core.model.document import parse
@@ -63,6 +64,7 @@ class Scenario:
     learners: list[str] = field(default_factory=list)
     stored: Part = field(default_factory=dict)
     volumes: list[Part] = field(default_factory=list)
+    anonymous: list[Part] = field(default_factory=list)
     bundle: bool = False
     backups: bool = False
     firewall: bool = False
@@ -169,7 +171,11 @@ class World:
         def open_api(_: Any, cluster: str) -> AsyncMock:
             return AsyncMock(return_value=Mock(get=AsyncMock(return_value={"items": self.nodes.get(cluster)})))
 
+        anonymous = [_anonymous_volume(**fields) for fields in self.scenario.anonymous]
+
         return {
+            "core.environment.data_migration.guarding.visible_volumes": AsyncMock(return_value=anonymous),
+            "core.environment.data_migration.guarding._on_former_machines": AsyncMock(return_value=[]),
             "core.environment.context.EnvironmentContext.api": open_api,
             "core.environment.steps.clusters._RETRY_PAUSE": 0,
             "core.environment.upkeep.api_problem": AsyncMock(return_value=""),
@@ -197,6 +203,11 @@ async def _itself(cluster: ClusterContext, **_: Any) -> ClusterContext:
 def _find_hooks(sources: Any, owner: Any, application: Any, *_: Any) -> Any:
     """An application named `hooked` has a class with installation hooks."""
     return Mock(owner=owner, application=application) if application.name == "hooked" else None
+
+
+def _anonymous_volume(component: str, machine: str, owner: str, in_claim: bool) -> AnonymousVolume:
+    destination = within_mount("/data/db", "/data", "/claim") if in_claim else None
+    return AnonymousVolume(component, machine, owner, owner, "id", "/data/db", "/anonymous", destination)
 
 
 def _node_object(node: Node, *, is_ready: bool) -> Part:

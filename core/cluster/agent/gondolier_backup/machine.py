@@ -77,6 +77,7 @@ class ThisMachine:
     def save(self, time: int, is_disturbed: Callable[[], bool]) -> Outcome:
         found = self.volumes()
         found.sources += host_paths(self._settings)
+        found.omitted |= self._settings.anonymous
         return self.saver.save(time, found, is_disturbed)
 
     def volumes(self) -> Found:

@@ -47,6 +47,7 @@ class Settings:
     `host_paths` are the declared ones that applications write to, by their names as volumes. `claims` are the names
     of the Docker volumes that applications declare.
     `machines` are all of the component that run the service. `applications` are those of a Docker host, for rehearsals.
+    `anonymous` has, by name, why each of the machine's anonymous volumes is in no backup.
     """
 
     environment: str
@@ -63,6 +64,7 @@ class Settings:
     claims: tuple[str, ...] = ()
     machines: tuple[str, ...] = ()
     applications: dict[str, JSON] | None = field(default=None, repr=False)
+    anonymous: dict[str, str] = field(default_factory=dict)
 
 
 def from_fields(record: type[_Record], fields: JSON) -> _Record:

@@ -14,11 +14,13 @@ from core.cluster.spec.blueprint import secret_file, unit_file
 from core.cluster.volumes.host_paths import host_data_paths
 from core.engine.step import Change, Report, Step
 from core.environment.access.cleanup import remove_backup_service
+from core.environment.anonymous_volumes.finding import visible_volumes
+from core.environment.backups.data_listing import anonymous_data
 from core.environment.backups.rehearsals.declared import declared_applications
 from core.environment.backups.scheduled.keeping import provide_passwords
 from core.environment.backups.scheduled.repositories import backups_of, password_file, repository_of
 from core.environment.backups.scheduled.savers import Site, nodes_with_data, savers, sites_of
-from core.environment.backups.volume_index import host_path_volume
+from core.environment.backups.volume_index import Data, host_path_volume
 from core.environment.context import EnvironmentContext, MachineOwner
 from core.environment.host_context import HostContext
 from core.machines.state import Binary, DesiredState, Directory, Unit, combine, stopped_units
@@ -50,12 +52,15 @@ def service_steps(context: EnvironmentContext) -> list[Step]:
     return [_removal(site, node) for site in former for node in nodes_with_data(site)]
 
 
-def service_state(context: EnvironmentContext, site: Site, node: Node, host_paths: Sequence[str]) -> DesiredState:
+def service_state(
+    context: EnvironmentContext, site: Site, node: Node, host_paths: Sequence[str], anonymous: Sequence[Data] = ()
+) -> DesiredState:
     """The desired state of the service on a machine. Raises `Unknown` until its repository has a password."""
     if not password_file(context.keys, site.component).exists():
         raise Unknown(f"the password of the backups of {site.component}")
     owner, program = _owner(site), program_state(PROGRAMS, _MODULES)
-    fields = asdict(_settings(context, site, node, host_paths))
+    omitted = {each.volume.name: each.obstacle for each in anonymous if each.volume.machine == node.name}
+    fields = asdict(replace(_settings(context, site, node, host_paths), anonymous=omitted))
     settings = secret_file(SETTINGS, f"{json.dumps(fields, indent=2)}\n".encode())
     unit = unit_file(UNIT, programs=PROGRAMS, proxy=proxy_settings(owner.http_proxy, owner.no_proxy))
     service = DesiredState(
@@ -105,10 +110,14 @@ async def _host_paths(context: EnvironmentContext, site: Site) -> list[str]:
 
 
 def _installation(context: EnvironmentContext, site: Site, node: Node) -> Step:
-    paths: list[str] = []
+    paths, anonymous = list[str](), list[Data]()
 
     async def probe() -> Sequence[Change]:
         paths[:] = await _host_paths(context, site)
+        if context.has_anonymous_volumes:
+            anonymous[:] = anonymous_data(
+                each for each in await visible_volumes(context) if each.component == site.component
+            )
         return await step.probe()
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
@@ -117,7 +126,7 @@ def _installation(context: EnvironmentContext, site: Site, node: Node) -> Step:
 
     title = f"backups from {node.name} {_describe(backups_of(context.declared))}"
     step = site.state_step(
-        Phase.BACKUP_AGENT, title, node, partial(service_state, context, site, node, paths), deadline=600
+        Phase.BACKUP_AGENT, title, node, partial(service_state, context, site, node, paths, anonymous), deadline=600
     )
     return replace(step, probe=probe, apply=apply)
 
