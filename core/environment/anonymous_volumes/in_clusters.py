@@ -36,8 +36,8 @@ async def find_in_cluster(context: EnvironmentContext, cluster: ClusterContext) 
     rows = await suspect_replicas(await cluster.api(), context.tenant)
     machines = sorted({row.spec.node_name for row in rows} & context.facts.keys())
     nodes = (_Node(context, cluster, machine) for machine in machines if _has_runtime(cluster, machine))
-    found = await asyncio.gather(*(node.volumes(rows) for node in nodes))
-    return _with_one_source([volume for volumes in found for volume in volumes])
+    by_node = await asyncio.gather(*(node.volumes(rows) for node in nodes))
+    return _with_one_source([volume for volumes in by_node for volume in volumes])
 
 
 def _has_runtime(cluster: ClusterContext, machine: str) -> bool:

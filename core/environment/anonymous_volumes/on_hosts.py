@@ -33,8 +33,8 @@ async def find_on_host(host: HostContext, connection: Connection) -> list[Anonym
     async with open_engine(connection) as engine:
         containers = await engine.containers(Owner(host.environment, host.component), aside=True)
         suspects = (each for each in containers if any(is_anonymous(f"/volumes/{name}") for name in each.volumes))
-        found = await asyncio.gather(*(_of_container(host, engine, container) for container in suspects))
-    return await with_contents(connection, [volume for volumes in found for volume in volumes])
+        by_container = await asyncio.gather(*(_of_container(host, engine, container) for container in suspects))
+    return await with_contents(connection, [volume for volumes in by_container for volume in volumes])
 
 
 async def _of_container(host: HostContext, engine: Engine, container: Container) -> list[AnonymousVolume]:

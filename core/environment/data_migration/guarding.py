@@ -19,6 +19,7 @@ from core.environment.data_migration.on_hosts import move_on_host
 from core.environment.data_migration.threats import threat
 from core.environment.docker_hosts.former_machines import connect_former, former_machines
 from core.environment.docker_hosts.steps import docker_context
+from core.environment.order.rule import preceded
 from core.environment.restricted_deployment import is_warning
 from core.machines.directory_trees import TREE_TIMEOUT
 from core.model.phases import Phase
@@ -43,9 +44,7 @@ async def guarded(
     owners = {_owner(each) for each in movable if moves_all or await _is_threatened(context, graph.steps, each)}
     moves = [_move_step(context, name, owners) for name in sorted({component for component, _ in owners})]
     staying = [volume for volume in volumes if volume.has_data and _owner(volume) not in owners]
-    first = frozenset(step.id for step in moves)
-    rest = (replace(_with_losses(context, step, staying), requires=step.requires | first) for step in graph.steps)
-    return Graph.of([*moves, *rest])
+    return preceded(moves, (_with_losses(context, step, staying) for step in graph.steps))
 
 
 async def _on_former_machines(context: EnvironmentContext) -> list[AnonymousVolume]:
@@ -87,7 +86,8 @@ def _with_losses(context: EnvironmentContext, step: Step, volumes: Sequence[Anon
 
     async def losses() -> Sequence[Loss]:
         changes = await _changes(step)
-        return [*(await step.losses() if step.losses else ()), *(it.loss for it, test in threats if test(changes))]
+        discarded = [volume.loss for volume, discards in threats if discards(changes)]
+        return [*(await step.losses() if step.losses else ()), *discarded]
 
     return replace(step, losses=losses)
 

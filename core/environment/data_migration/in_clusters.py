@@ -52,8 +52,8 @@ async def move_in_cluster(context: EnvironmentContext, moves: Sequence[Move], re
         await _withdraw(api, tenant, workload := _with_mounts(workload, moves), replicas)
     for connection in nodes:
         await connection.run(start_command(_KUBELET))
-    names = (row.metadata for row in replicas)
-    await asyncio.gather(*(wait_until_deleted(api, paths.pods(tenant.namespace), it.name, it.uid) for it in names))
+    path = paths.pods(tenant.namespace)
+    await asyncio.gather(*(wait_until_deleted(api, path, row.metadata.name, row.metadata.uid) for row in replicas))
     if workload is not None:
         await _start(api, tenant, workload, moves)
     if any(map(pod_ready, replicas)):

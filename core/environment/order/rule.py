@@ -72,6 +72,12 @@ def ordered(context: EnvironmentContext, steps: Sequence[Step], rules: Iterable[
     return Graph.of(map(edges.applied_to, steps))
 
 
+def preceded(first: Sequence[Step], rest: Iterable[Step]) -> Graph:
+    """The graph in which steps that are already ordered start only when all the `first` have succeeded."""
+    ids = frozenset(step.id for step in first)
+    return Graph.of([*first, *(replace(step, requires=step.requires | ids) for step in rest)])
+
+
 class _Edges:
     """The ids of the steps that each step waits for."""
 

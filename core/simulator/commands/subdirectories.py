@@ -17,7 +17,8 @@ async def subdirectories(call: Call, text: str) -> int:
     function, *arguments = shlex.split(text.rpartition("\n")[2])
     files = call.machine.files
     if function == "survey":
-        call.out("".join(f"{'data' if _has_data(files, it) else 'empty'} {_note(files, it)}\n" for it in arguments))
+        for directory in arguments:
+            call.out(f"{'data' if _has_data(files, directory) else 'empty'} {_note(files, directory)}\n")
     elif link := _nest(files, *arguments[:2]):
         call.err(f"{link} is a symbolic link\n")
         return 1
