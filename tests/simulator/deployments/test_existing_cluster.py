@@ -180,3 +180,14 @@ async def test_logins_are_a_pull_secret_until_they_go(shop: Lab, monkeypatch: py
 async def test_the_plan_says_once_that_the_scope_cloud_is_not_enforced(shop: Lab) -> None:
     await shop.backend.documents.apply(GUEST.replace("port: 80", "port: 80, scope: cloud"), "shop.yaml")
     assert json.dumps(await shop.plan()).count("store/site: the provider kubeconfig cannot enforce the scope") == 1
+
+
+async def test_without_the_nodes_an_images_volumes_are_still_covered(shop: Lab) -> None:
+    def with_database(volumes: str) -> str:
+        application = f"{{name: main, image: 'postgres:17', volumes: {{{volumes}}}}}"
+        return f"{GUEST}  - {{kind: KubernetesPod, name: db, applications: [{application}]}}\n"
+
+    assert not (await shop.deploy(with_database(""))).good
+    assert any("/var/lib/postgresql/data: {kind: claim" in text for text in shop.report.texts)
+    assert (await shop.deploy(with_database("/var/lib/postgresql: {kind: claim, claim: db, size: 1Gi}"))).good
+    assert is_ready(await shop.component("db")) and await shop.plan() == []

@@ -21,6 +21,7 @@ from core.environment.access.cleanup import _SCRIPT as RETIRE
 from core.environment.docker_hosts import engine as docker_host
 from core.environment.visits import asking, firewall, pod_network
 from core.machines import host_paths, kernel, vitals
+from core.machines.images import cri
 from core.machines.scripts import script
 from core.machines.ssh.connection import _STREAM, Connection
 from core.machines.unit_actions import restart_command, start_command
@@ -42,6 +43,7 @@ GIVEN = {
     "place.sh": "absent - - - - /etc/nothing\n",
     "units.sh": "daemon-reload\nshow ssh.service\n",
     "stream.sh": "",
+    "subdirectory.sh": "",
     "tree.sh": "",
     "upkeep.sh": "",
 }
@@ -85,13 +87,16 @@ COMMANDS = {
     "WireGuard's peers": (f"{WIREGUARD} unmet 192.0.2.1; {WIREGUARD} silent 192.0.2.1", ""),
     "WireGuard's routes": (f"{WIREGUARD} unroute", ""),
     "list containers": (list_command("0f2c"), ""),
+    "image": ("crictl inspecti --output json postgres:17", ""),
+    "pull with a login": (f"{cri._WITH_LOGIN}crictl pull postgres:17", "ada:password"),
     "stop containers": (stop_command(["0f2c"]), ""),
 }
 
 
 @pytest.mark.parametrize("name", MACHINE_SCRIPTS)
 async def test_the_simulator_supports_all_scripts_for_machines(link: Connection, name: str) -> None:
-    text = script(name) + {"stream.sh": "\nstream true", "tree.sh": "\nlook /var/lib"}.get(name, "")
+    calls = {"stream.sh": "\nstream true", "subdirectory.sh": "\nsurvey /var/lib", "tree.sh": "\nlook /var/lib"}
+    text = script(name) + calls.get(name, "")
     command = f"sh -c {shlex.quote(text)} upkeep list 180" if name == "upkeep.sh" else text
     done = await link.run(command, stdin=GIVEN[name], check=False)
     assert (done.status, done.stderr) == (0, "")
@@ -135,8 +140,10 @@ def test_the_list_of_commands_is_complete() -> None:
         "environment/access/cleanup.py": 3,
         "environment/backups/scheduled/requesting.py": 2,
         "environment/alerts/marks.py": 1,
+        "environment/data_migration/in_clusters.py": 3,
         "environment/own_images/steps.py": 1,
         "machines/images/containerd.py": 3,
+        "machines/images/cri.py": 4,
         "environment/backups/rehearsals/running.py": 1,
         "environment/backups/volumes/freezing.py": 3,
         "environment/backups/volumes/pausing.py": 1,
@@ -157,6 +164,7 @@ def test_the_list_of_commands_is_complete() -> None:
         "machines/settings/applying.py": 2,
         "machines/transfer/fetching.py": 2,
         "machines/ssh/silence.py": 1,
+        "machines/subdirectories.py": 1,
         "machines/unit_actions.py": 2,
         "machines/vitals.py": 1,
         # Simulated clusters have neither an ACME authority nor an ingress controller.

@@ -106,7 +106,7 @@ class Containers:
         self.running = {"c1": "u1", "c2": "u2"}
 
     def containers(self) -> Sequence[Container]:
-        return [Container(id, {"io.kubernetes.pod.uid": uid}) for id, uid in self.running.items()]
+        return [Container(id, {"io.kubernetes.pod.uid": uid}, {}, {}, "") for id, uid in self.running.items()]
 
     def stop(self, identity: str) -> bool:
         return self.running.pop(identity, None) is not None

@@ -189,3 +189,20 @@ async def test_a_new_claim_gets_the_data(lab: Applications) -> None:
     assert [await has_rows(lab, name) for name in ("below", "idle", "bare")] == [(True, True)] * 3
     assert (await lab.plan(), await unsaved(lab)) == ([], [])
     assert (await lab.backend.environments.status("lab")).health == "well"
+
+
+async def test_the_drain_of_an_upgrade_loses_nothing(lab: Applications) -> None:
+    def cluster(version: str, *applications: Part) -> str:
+        pods = (pod(each["name"], each) for each in applications)
+        return document(CLUSTER | {"version": version, "workers": {"count": 2}}, *pods, host())
+
+    with images_unread():
+        assert (await lab.deploy(cluster("1.36", above("inside"), database("outside")))).good
+    for name in ("inside", "outside"):
+        assert await in_pod(lab, f"id={name}", f"echo rows > {DATA}/table") == ""
+    await lab.backend.documents.apply(cluster("1.37", above("inside"), database("outside")), "lab.yaml")
+    losses = {(step["phase"], loss["name"]) for step in await lab.plan() for loss in step["losses"]}
+    assert losses == {("turn", f"alpha/outside:{DATA}")}
+    assert not (await lab.deploy()).good
+    await lab.deployed_as(cluster("1.37", above("inside"), database("outside", DATA)))
+    assert [await in_pod(lab, f"id={name}", f"cat {DATA}/table") for name in ("inside", "outside")] == ["rows\n"] * 2
