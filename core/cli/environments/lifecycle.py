@@ -127,8 +127,8 @@ def deploy(
     Exits with 0 when every step has succeeded. These conditions may still be false, so look at `gondolier status`:
     HostCertificatesValid while a host name has no certificate, AddonsReady if an add-on fails that the document does
     not need, VersionsMatch after --only, DaemonsRunning if one hangs, DisksHaveRoom, NoPressure, JobsSucceed,
-    Served for a port that never answered, PodsConnected, BackupVerified, BackupsOnSchedule, BackupKeysSaved,
-    and BackupRehearsed.
+    Served for a port that never answered, PodsConnected, DataPersistent, BackupVerified, BackupsOnSchedule,
+    BackupKeysSaved, and BackupRehearsed.
     """
     nodes, consent = _chosen_nodes(only, further), Consent(frozenset(accepted))
 
