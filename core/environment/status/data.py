@@ -68,8 +68,10 @@ def with_data(
 
 
 def _persistence(data: Sequence[Data]) -> tuple[ConditionStatus, ...]:
-    message = "; ".join(f"{each.volume.name}: {each.obstacle}" for each in data if each.is_anonymous)
-    return (ConditionStatus(DATA_PERSISTENT, "False", "AnonymousVolume", message),) if message else ()
+    """The component's list of data has the advice for each volume."""
+    names = ", ".join(each.volume.name for each in data if each.is_anonymous)
+    message = f"a new container would lose the data in {names}"
+    return (ConditionStatus(DATA_PERSISTENT, "False", "AnonymousVolume", message),) if names else ()
 
 
 def _with_rehearsal(data: DataStatus, rehearsals: Sequence[Rehearsal]) -> DataStatus:

@@ -134,8 +134,8 @@ async def test_anonymous_volumes_of_an_earlier_release_are_named(lab: Applicatio
     assert status.health == "degraded"
     for site in ("alpha", "box"):
         truth, message = await lab.condition("DataPersistent", site)
-        assert truth == "False"
-        assert f"below:{DATA}: it is an anonymous volume" in message and f"give bare `{DATA}: {{kind: claim" in message
+        assert truth == "False" and f"below:{DATA}" in message
+        assert f"give bare `{DATA}: {{kind: claim" in str((await lab.component(site)).data)
 
 
 async def test_an_action_moves_only_the_data_that_it_would_discard(lab: Applications) -> None:
