@@ -18,6 +18,8 @@ components:
       - name: psql
         image: "postgres:17"
         command: [sleep, "86400"]
+        volumes:
+          /var/lib/postgresql/data: {kind: temporary}  # the image declares this volume; a client keeps nothing in it
         env:
           PGUSER: postgres
           PGHOST: {kind: connection, component: db, application: postgres, port: 5432, part: host}

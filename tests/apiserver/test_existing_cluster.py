@@ -151,7 +151,8 @@ async def test_a_forbidden_namespace_is_refused_with_the_reason(shop: Lab) -> No
     assert 'cannot get resource "secrets" in API group "" in the namespace "default"' in outcome.message
 
 
-def _database(colour: str, volumes: Object) -> str:
+def _database(colour: str, volume: Object) -> str:
+    volumes = {"/var/lib/postgresql": volume}
     server = {"name": "server", "image": "postgres:17", "env": {"COLOUR": colour}, "volumes": volumes}
     pod = {"kind": "KubernetesPod", "name": "db", "applications": [server]}
     return yaml.safe_dump(yaml.safe_load(document()) | {"components": [pod]})
@@ -160,7 +161,7 @@ def _database(colour: str, volumes: Object) -> str:
 async def test_a_deployment_that_rolled_gets_recreate_before_its_next_pod(
     shop: Lab, cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    ledger = {"/data": {"kind": "claim", "claim": "ledger", "size": "1Gi"}}
+    ledger = {"kind": "claim", "claim": "ledger", "size": "1Gi"}
     path = paths.item("apps/v1", "deployments", SPACE, "db")
 
     def without_strategy(*arguments: Any) -> Object:
@@ -180,6 +181,6 @@ async def test_a_deployment_that_rolled_gets_recreate_before_its_next_pod(
     assert (after["metadata"]["uid"], after["spec"]["strategy"]) == (before["metadata"]["uid"], {"type": "Recreate"})
     assert await shop.plan() == []
 
-    assert (await shop.deploy(_database("red", {}))).good, shop.report.texts
+    assert (await shop.deploy(_database("red", {"kind": "temporary"}))).good, shop.report.texts
     assert (await cluster.get(path) or {})["spec"]["strategy"]["type"] == "RollingUpdate"
     assert (await shop.backend.foreground.destroy("shop", shop.report)).good

@@ -235,7 +235,7 @@ def test_an_image_comes_from_a_mirror_with_a_path_and_a_login(lab: DockerLab) ->
         "mirror": f"{MIRROR}/v2/hub",
         "mirror_login": {"username": "robot", "password": {"file": str(password)}},
     }
-    idle = {"name": "idle", "image": "redis:8.2"}
+    idle = {"name": "idle", "image": "redis:8.2", "volumes": {"/data": {"kind": "temporary"}}}
     with proxy_running(Wire().host_address, lab.registry, "hub", "robot:beep") as url:
         assert "redis:8.2 pulled from the mirror" in lab.deploy(site(), idle, http_proxy=url, registry=registry)
         assert lab.plan(ENVIRONMENT) == []

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import glob
 import itertools
 import os
 import subprocess
@@ -11,6 +12,9 @@ import time
 PATIENCE = 180.0
 """Seconds that the database may take to accept rows again."""
 
+_PSQL = max(glob.glob("/usr/lib/postgresql/*/bin/psql"), default="psql")
+"""Debian's wrapper in Perl takes longer to start than a row takes to write."""
+
 
 class Ledger:
     """Writes while it is open. `acknowledged` are the rows that the database must have."""
@@ -18,7 +22,7 @@ class Ledger:
     def __init__(self, address: str, port: int, password: str) -> None:
         self.acknowledged: list[int] = []
         self.answered: list[float] = []
-        self._client = ("psql", "-h", address, "-p", str(port), "-U", "postgres", "-At", "-c")
+        self._client = (_PSQL, "-h", address, "-p", str(port), "-U", "postgres", "-At", "-c")
         self._environ = os.environ | {"PGPASSWORD": password, "PGCONNECT_TIMEOUT": "3"}
         self._closing = threading.Event()
         self._writer = threading.Thread(target=self._write)

@@ -32,7 +32,7 @@ components:
     name: box
     applications:
       - {name: shop, load: shop.tar}
-      - {name: cache, image: "redis:8.2"}
+      - {name: cache, image: "redis:8.2", volumes: {/data: {kind: temporary}}}
 """
 SENT = re.compile(r"([\w-]+) +got gondolier\.invalid/\S+: (\d) of 2 layers")
 
