@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-import glob
 import itertools
 import os
 import subprocess
 import threading
 import time
+from pathlib import Path
 
 PATIENCE = 180.0
 """Seconds that the database may take to accept rows again."""
 
-_PSQL = max(glob.glob("/usr/lib/postgresql/*/bin/psql"), default="psql")
+_PSQL = max(map(str, Path("/usr/lib/postgresql").glob("*/bin/psql")), default="psql")
 """Debian's wrapper in Perl takes longer to start than a row takes to write."""
 
 
