@@ -58,6 +58,7 @@ class ClusterContext(MachineContext):
     None if it was never up, empty if it does not answer. `addons` are the names of the enabled add-ons.
     `host_paths` are those that declared applications may write to; the pods in `release_namespaces` may have more.
     `claim_pools` has the pool of each declared pod, or "", by its claims as "namespace/name".
+    `irreplaceable` are the ids of the containers whose data stays in anonymous volumes during this run.
     """
 
     blueprint: Blueprint
@@ -73,6 +74,7 @@ class ClusterContext(MachineContext):
     host_paths: Sequence[str] = ()
     release_namespaces: Sequence[str] = ()
     claim_pools: Mapping[str, str] = field(default_factory=dict)
+    irreplaceable: frozenset[str] = frozenset()
 
     @property
     def name(self) -> str:

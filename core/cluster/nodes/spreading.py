@@ -49,7 +49,8 @@ async def spread(context: ClusterContext, report: Report) -> None:
     if (since := displaced.pop(EVERY_WORKLOAD, None)) is not None:
         displaced = {each: min(since, displaced.get(each, since)) for pod in pods for each in controllers(pod)}
     piled = [workload for workload in displaced if _may_be_piled([pod for pod in pods if workload in controllers(pod)])]
-    await asyncio.gather(*(_Spreading(api, workload, displaced[workload], report).run() for workload in piled))
+    spreadings = (_Spreading(api, workload, displaced[workload], context.irreplaceable, report) for workload in piled)
+    await asyncio.gather(*(spreading.run() for spreading in spreadings))
     forget_displaced(context)
 
 
@@ -65,6 +66,7 @@ class _Spreading:
     api: Cluster
     workload: str
     since: float
+    irreplaceable: frozenset[str]
     report: Report
 
     async def run(self) -> None:
@@ -112,6 +114,8 @@ class _Spreading:
         pod = max(pods, key=_created)
         if sort_pods([pod]).unapproved and _created(pod) < self.since - _CLOCK_MARGIN:
             raise Trouble("one would lose the data in its emptyDir volumes")
+        if any(each.container_id.partition("://")[2] in self.irreplaceable for each in pod.status.container_statuses):
+            raise Trouble("one would lose the data in an anonymous volume")
         return pod
 
     async def _replicas(self) -> list[PodRow]:

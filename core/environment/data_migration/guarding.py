@@ -44,6 +44,8 @@ async def guarded(
     owners = {_owner(each) for each in movable if moves_all or await _is_threatened(context, graph.steps, each)}
     moves = [_move_step(context, name, owners) for name in sorted({component for component, _ in owners})]
     staying = [volume for volume in volumes if volume.has_data and _owner(volume) not in owners]
+    for cluster in context.clusters.values():
+        cluster.irreplaceable = frozenset(volume.container for volume in staying)
     return preceded(moves, (_with_losses(context, step, staying) for step in graph.steps))
 
 

@@ -14,8 +14,12 @@ from unittest.mock import AsyncMock, patch
 import pytest
 import yaml
 
+from core.cluster.updates.displaced import note_all_displaced
 from core.engine.consent import Consent, NotAccepted
 from core.environment.backups.contents import choose_contents
+from core.kube.client import paths
+from core.kube.rows import PodRow
+from core.kube.streams.exec import execute
 from core.model.images.facts import ImageFacts
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, Part, application, document, host, pod
@@ -189,6 +193,21 @@ async def test_a_new_claim_gets_the_data(lab: Applications) -> None:
     assert [await has_rows(lab, name) for name in ("below", "idle", "bare")] == [(True, True)] * 3
     assert (await lab.plan(), await unsaved(lab)) == ([], [])
     assert (await lab.backend.environments.status("lab")).health == "well"
+
+
+async def test_replicas_with_data_of_their_own_are_not_spread(lab: Applications) -> None:
+    replicas = pod("pair", database("pair"), replicas=2)
+    with images_unread():
+        assert (await lab.deploy(document(CLUSTER, replicas, host()))).good
+    before = await lab.uids("pair")
+    async with lab.cluster() as cluster:
+        for row in await cluster.list(paths.pods("default"), PodRow, labels="id=pair"):
+            await execute(cluster, "default", row.metadata.name, ["sh", "-c", f"echo rows > {DATA}/table"])
+    async with observed(lab) as context:
+        note_all_displaced(context.clusters["alpha"])
+    assert (await lab.act("alpha", "scale-workers-up")).good
+    assert any("one would lose the data in an anonymous volume" in text for text in lab.report.texts)
+    assert await lab.uids("pair") == before
 
 
 async def test_the_drain_of_an_upgrade_loses_nothing(lab: Applications) -> None:
