@@ -45,6 +45,9 @@ from core.support.errors import Trouble
 UPDATING = "gondolier.io/updating"
 """Annotation of a node whose update has begun: an `UpdateMark` as JSON."""
 
+PODS_STAY = "pods stay"
+"""What a plan says of a node that is updated without a drain."""
+
 WORKLOADS_TIMEOUT = 300.0
 """How long the workloads that lost a pod may take to be complete again."""
 
@@ -138,13 +141,14 @@ async def _preparations(
     live = await (await context.api()).get(paths.node(node.name))
     if live is None:
         return []
-    changes = []
+    changes, outlook = [], PODS_STAY
     if await start.drains(pending):
+        outlook = f"{PODS_STAY}; some may restart"
         if await can_drain(context, node):
             changes = await drain_changes(context, node, live)
         elif start.stops_pods:
             await refuse_disruption(context, node, live)
-    return changes or ([] if _mark_of(live) else single_change("update", f"node {node.name}", "pods stay"))
+    return changes or ([] if _mark_of(live) else single_change("update", f"node {node.name}", outlook))
 
 
 async def _begin(

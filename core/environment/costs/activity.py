@@ -6,6 +6,7 @@ import math
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
+from core.cluster.updates.node_update import PODS_STAY
 from core.engine.step import Change, Step
 from core.environment.costs.way import Way
 from core.model.phases import Phase, Trait
@@ -57,7 +58,7 @@ class Activity:
 
 def activity_of(step: Step, changes: Iterable[Change]) -> Activity:
     """The activity of a step that begins to apply these changes."""
-    drains = step.phase is Phase.NODE_UPDATE and not any("pods stay" in (each.before, each.after) for each in changes)
+    drains = step.phase is Phase.NODE_UPDATE and not any(each.after.startswith(PODS_STAY) for each in changes)
     words = _STOPPING.get(Phase.DRAIN if drains else step.phase)
     text = words.format(step.target) if words else f'{step.target} was at "{step.phase.title}"'
     if step.phase is Phase.STOP_CONTAINERS:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Sequence
 
+from core.cluster.updates.node_update import PODS_STAY
 from core.engine.step import Change, Step
 from core.environment.anonymous_volumes.records import AnonymousVolume
 from core.model.phases import Phase as P
@@ -62,7 +63,8 @@ def _adds_replicas(change: Change) -> bool:
 
 
 def _drains(change: Change, volume: AnonymousVolume) -> bool:
-    return change.subject == f"node {volume.machine}" and change.after != "pods stay"
+    """A node that would be drained if another could take its pods counts too: a new kubelet may restart them."""
+    return change.subject == f"node {volume.machine}" and change.after != PODS_STAY
 
 
 _IN_PODS: dict[P, tuple[Concerns, Discards]] = {
