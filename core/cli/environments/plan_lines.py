@@ -119,7 +119,8 @@ def _closing_lines(plan: Plan) -> list[str]:
         listed = (f"  {line}" for line in loss_lines(losses))
         is_roll_back = all(loss.text.startswith(WRITES_SINCE) for loss in losses)
         lines += ["", "LOST FOR GOOD:", *listed]
-        lines += [_KEEPING] if is_roll_back else [] if CONSENT_NOT_REQUIRED.missing(losses) else [_UNASKED]
+        if is_roll_back or not CONSENT_NOT_REQUIRED.missing(losses):
+            lines.append(_KEEPING if is_roll_back else _UNASKED)
         lines.append(f"To accept this without a question: {accepting_options(losses)}")
     if any(step.trouble and not step.refused for step in plan.steps):
         lines += ["", "The steps marked with ? could not be checked: what they would change or lose is unknown."]
