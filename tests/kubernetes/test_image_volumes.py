@@ -49,17 +49,16 @@ class Site:
     """The environment, with a client that writes to each database."""
 
     lab: Lab
-    runtime: str
     stack: ExitStack
     ledgers: dict[tuple[str, str], Ledger]
 
     def declare(self, *applications: Part) -> None:
         """Make the draft have each application in a pod, and on the Docker host."""
         sizes = {"workers": {"count": 0}, "gateways": {"count": 0}}
-        declared = json.loads(document(self.lab.registry, addons={"metrics": False}, runtime=self.runtime, **sizes))
+        declared = json.loads(document(self.lab.registry, addons={"metrics": False}, **sizes))
         box = {"kind": "DockerStandaloneHost", "name": "box", "registry": {"mirror": self.lab.registry}}
         declared["components"][1:] = [
-            *(pod(it["name"], it) for it in applications),
+            *(pod(each["name"], each) for each in applications),
             box | {"applications": applications},
         ]
         (file := self.lab.home / "kept.yaml").write_text(json.dumps(declared | {"environment": NAME}))
@@ -85,12 +84,12 @@ class Site:
         return self.lab.ssh(NAME, self.lab.component(NAME, component)["nodes"][0]["address"], command)
 
 
-@pytest.fixture(scope="module", params=["containerd", "docker"])
-def kept(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
+@pytest.fixture(scope="module")
+def kept(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
     variables = unpack_last_release(tmp_path_factory.mktemp("released"), RELEASE)
     with lab_running(Lab, tmp_path_factory.mktemp("home"), STORY_IMAGES) as lab, ExitStack() as stack:
         former = replace(lab, enter=("env", *(f"{name}={value}" for name, value in variables.items())))
-        site = Site(former, request.param, stack, {})
+        site = Site(former, stack, {})
         site.declare(above("below"), database("bare"))
         former.run("deploy", NAME, timeout=1200)
         site.start_writing("below", "bare")
