@@ -27,9 +27,10 @@ HOST = "shop.example.test"
 def answering(page: bytes, tls: ssl.SSLContext | None = None) -> Iterator[tuple[int, list[bytes]]]:
     """The port of a server that sends this page, and the requests that it has got."""
     requests: list[bytes] = []
+    closing = threading.Event()
 
     def serve() -> None:
-        while listener.fileno() >= 0:
+        while not closing.is_set():
             with (
                 suppress(OSError),
                 listener.accept()[0] as plain,
@@ -39,9 +40,14 @@ def answering(page: bytes, tls: ssl.SSLContext | None = None) -> Iterator[tuple[
                 connection.sendall(page)
 
     with socket.create_server(("127.0.0.1", 0)) as listener:
-        threading.Thread(target=serve, daemon=True).start()
-        yield listener.getsockname()[1], requests
-        listener.shutdown(socket.SHUT_RDWR)
+        (server := threading.Thread(target=serve, daemon=True)).start()
+        try:
+            yield listener.getsockname()[1], requests
+        finally:
+            # A thread that outlived the socket could accept on the next one that gets its descriptor.
+            closing.set()
+            listener.shutdown(socket.SHUT_RDWR)
+            server.join()
 
 
 def get(port: int, **fields: Any) -> Answer:
