@@ -54,7 +54,7 @@ def test_the_printed_claim_belongs_to_the_user_of_the_image() -> None:
 
 def test_paths_are_read_as_a_runtime_reads_them() -> None:
     volumes: dict[str, Any] = {"/data/": {}, "data": {}, "//a/./b": {}, "/": {}}
-    settings = {"Volumes": volumes, "User": "70", "ExposedPorts": {"53/udp": {}}, "Env": None}
+    settings: dict[str, Any] = {"Volumes": volumes, "User": "70", "ExposedPorts": {"53/udp": {}}, "Env": None}
     assert parse_facts(settings, "db:1") == ImageFacts(("/a/b", "/data"), "70", ("53/udp",))
     assert parse_facts(None, "db:1") == parse_facts({"Volumes": None}, "db:1") == ImageFacts()
     with pytest.raises(Refusal, match="configuration is not valid"):
