@@ -132,6 +132,13 @@ KINDS: dict[str, FaultKind] = {
             "new package lists cannot be fetched",
         ),
         FaultKind(
+            "tag-moved",
+            {"image": ""},
+            ("environment",),
+            "registry",
+            "the tag of this image, or else of every image, points to a new digest",
+        ),
+        FaultKind(
             "clock-skew",
             {"seconds": 300.0},
             ("environment", "machine"),

@@ -11,6 +11,7 @@ import yaml
 from core.simulator.kubernetes.kubelet.images import pull_problem, settings_of
 from core.simulator.machine.loaded_images import MissingLayer, chains_of, read_image
 from core.simulator.machine.runtime import Container
+from core.simulator.machine.tags import Tags
 from core.simulator.programs.daemons import CONTAINERD, runtime_problem
 from core.simulator.shell.calls import Call, command
 from core.simulator.shell.scripts import script
@@ -136,6 +137,7 @@ def _pull(call: Call, image: str) -> int:
     if problem := pull_problem(image):
         call.err(f"FATA[0000] pulling image: {problem}\n")
         return 1
+    Tags(call.machine).pull(image)
     if image not in call.machine.record.pulled:
         call.machine.record.pulled.append(image)
         call.machine.save()
@@ -144,10 +146,12 @@ def _pull(call: Call, image: str) -> int:
 
 def _inspect_image(call: Call, image: str) -> int:
     running = call.machine.runtime.containers() if call.machine.runtime else ()
-    if image not in (*call.machine.record.pulled, *(container.image for container in running)):
+    pinned = Tags(call.machine).held(image)
+    if not pinned and image not in (*call.machine.record.pulled, *(container.image for container in running)):
         call.err(f'FATA[0000] no such image "{image}" present\n')
         return 1
-    call.out(json.dumps({"info": {"imageSpec": {"config": settings_of(image)}}}) + "\n")
+    status = {"repoDigests": [pinned] if pinned else []}
+    call.out(json.dumps({"status": status, "info": {"imageSpec": {"config": settings_of(image)}}}) + "\n")
     return 0
 
 

@@ -105,7 +105,7 @@ def image_row(image: Image, containers: Sequence[Container]) -> Body:
         "Id": image.id,
         "ParentId": "",
         "RepoTags": image.tags,
-        "RepoDigests": _digests(image),
+        "RepoDigests": image.digests,
         "Created": int(image.created),
         "Size": image.size,
         "SharedSize": -1,
@@ -119,7 +119,7 @@ def image_details(image: Image) -> Body:
     return {
         "Id": image.id,
         "RepoTags": image.tags,
-        "RepoDigests": _digests(image),
+        "RepoDigests": image.digests,
         "Created": format_time(image.created),
         "Architecture": "amd64",
         "Os": "linux",
@@ -249,10 +249,6 @@ def _mounts(container: Container) -> list[Body]:
         if source.startswith("/"):
             mounts.append({"Type": "bind", "Source": source, "Destination": target, "Mode": mode, "RW": mode != "ro"})
     return mounts
-
-
-def _digests(image: Image) -> list[str]:
-    return sorted({f"{tag.rpartition(':')[0]}@{image.id}" for tag in image.tags})
 
 
 def _ago(seconds: float) -> str:

@@ -16,6 +16,7 @@ from core.simulator.docker.records import Body, Container, Endpoint, Resources, 
 from core.simulator.docker.store import Store, volume_directory
 from core.simulator.filesystem import canonical
 from core.simulator.kubernetes.kubelet.mounts import Mount
+from core.simulator.machine.tags import Tags
 from core.simulator.ports import Handler
 
 if TYPE_CHECKING:
@@ -34,7 +35,7 @@ class Engine:
         self.events = Events(machine.clock)
         self.containers = {container.id: container for container in self._store.containers()}
         resources = self._store.resources()
-        self.images = Images(resources.images, self._save_resources)
+        self.images = Images(resources.images, self._save_resources, Tags(machine).published)
         self.networks = Networks(resources.networks, machine.clock(), self._save_resources)
         self.volumes = {volume.name: volume for volume in resources.volumes}
         self.lifecycle = Lifecycle(machine, self.events, self._store.save)

@@ -6,6 +6,7 @@ import hashlib
 import time
 from collections.abc import Callable, Collection, Iterator
 
+from core.model.schema.image_names import full_name
 from core.simulator.docker.errors import EngineError, no_such
 from core.simulator.docker.records import Body, Image
 from core.simulator.kubernetes.kubelet.images import image_id, is_invalid, pull_problem, settings_of, size_of
@@ -23,17 +24,23 @@ def familiar_name(reference: str) -> str:
 
 
 class Images:
-    """The images by id."""
+    """The images by id. `published` gives a reference's digest in its registry, if it has one."""
 
-    def __init__(self, stored: list[Image], changed: Callable[[], None]) -> None:
+    def __init__(self, stored: list[Image], changed: Callable[[], None], published: Callable[[str], str]) -> None:
         self.all = {image.id: image for image in stored}
         self._changed = changed
+        self._published = published
 
     def find(self, name: str) -> Image:
         """Find an image by name, id or the start of its id. Raises `EngineError` 404."""
         reference, bare = familiar_name(name), name.removeprefix("sha256:")
+        pinned = familiar_name(full_name(name))
         for image in self.all.values():
-            if reference in image.tags or (bare and image.id.removeprefix("sha256:").startswith(bare)):
+            if (
+                reference in image.tags
+                or pinned in image.digests
+                or (bare and image.id.removeprefix("sha256:").startswith(bare))
+            ):
                 return image
         raise no_such("image", name if name.startswith("sha256:") else reference)
 
@@ -56,7 +63,8 @@ class Images:
 
     def pull(self, reference: str) -> Iterator[Body]:
         """Pull an image; yields the engine's progress messages."""
-        name, identity = familiar_name(reference), image_id(reference)
+        name, pinned = familiar_name(reference), self._published(reference)
+        identity = image_id(pinned or reference)
         repository, _, tag = name.rpartition(":")
         is_present = identity in self.all
         yield {"status": f"Pulling from {repository if '/' in repository else f'library/{repository}'}", "id": tag}
@@ -64,19 +72,21 @@ class Images:
         if not is_present:
             yield from _download_progress(layers, size_of(reference))
         self.add(reference)
-        yield {"status": f"Digest: {identity}"}
+        yield {"status": f"Digest: {pinned.partition('@')[2] or identity}"}
         outcome = "Image is up to date for" if is_present else "Downloaded newer image for"
         yield {"status": f"Status: {outcome} {name}"}
 
     def add(self, reference: str) -> Image:
-        """Add an image with a name, and remove the name from other images."""
-        name, identity = familiar_name(reference), image_id(reference)
+        """Add an image with a name, and remove the name from other images. A pull by digest gives it no tag."""
+        name, pinned = familiar_name(reference), self._published(reference)
+        identity = image_id(pinned or reference)
         for image in self.all.values():
             image.tags = [tag for tag in image.tags if tag != name]
         image = self.all.setdefault(
             identity, Image(identity, time.time(), size_of(reference), settings=settings_of(reference))
         )
-        image.tags.append(name)
+        image.tags += [] if "@" in name else [name]
+        image.digests = [familiar_name(pinned)] if pinned else []
         self._changed()
         return image
 

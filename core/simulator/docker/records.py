@@ -110,6 +110,7 @@ class Image(msgspec.Struct):
     tags: list[str] = []
     layers: list[str] = []
     settings: Body = {}
+    digests: list[str] = []
 
 
 class Network(msgspec.Struct):

@@ -60,6 +60,8 @@ class Record(msgspec.Struct):
     images: list[str] = []
     pulled: list[str] = []
     """The images that crictl has pulled."""
+    digests: dict[str, str] = {}
+    """What containerd has pulled under each full name, if that has a digest."""
     loaded: dict[str, LoadedImage] = {}
     """The images that containerd has imported for pods, by name."""
 

@@ -18,6 +18,7 @@ from core.simulator.kubernetes.kubelet.node import KUBERNETES, NodeFacts
 from core.simulator.kubernetes.kubelet.pace import Pace
 from core.simulator.machine.program import Context, ProgramFailed, program
 from core.simulator.machine.runtime import Container
+from core.simulator.machine.tags import Tags
 from core.simulator.network.calico import access, block_of
 from core.simulator.network.custom import MARK, start_custom_network
 from core.simulator.network.store import Store, StoreErrors
@@ -66,6 +67,7 @@ class KubeletProgram(Component):
         ended = former.kubelet.ended if isinstance(former := context.machine.runtime, _Runtime) else set()
         self._kubelet = Kubelet(fleet, self._facts(), faults, context.log, context.machine.files, ended)
         self._kubelet.is_loaded = self._is_loaded
+        self._kubelet.held_digest, self._kubelet.pull_digest = (tags := Tags(context.machine)).held, tags.pull
         await self._kubelet.start()
         context.machine.runtime = _Runtime(self._kubelet)
         if not self._listening:

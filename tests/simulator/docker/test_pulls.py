@@ -46,3 +46,18 @@ async def test_an_interrupted_pull_is_transient_unless_the_disk_is_full(
     with pytest.raises(Trouble, match=error) as trouble:
         await step.apply((), box.report)
     assert isinstance(trouble.value, Transient) is transient
+
+
+async def test_a_moved_tag_arrives_with_a_pull_and_leaves_the_former_image_its_digest(box: Box) -> None:
+    def move_tag() -> None:
+        box.machine.world.faults.inject("tag-moved", box.machine.environment, parameters={"image": "nginx"})
+
+    images = box.engine.images
+    move_tag()
+    first = images.add("nginx:latest")
+    move_tag()
+    assert images.find("nginx") is first
+    assert images.add("nginx").digests != first.digests
+    (pinned,) = first.digests
+    assert images.find(pinned.replace("nginx@", "nginx:latest@")) is images.add(pinned) is first
+    assert (first.tags, images.add("redis:7").digests) == ([], [])

@@ -67,7 +67,7 @@ class Kubelet:
     """Belongs to its cluster's fleet between `start` and `stop`; when restarted, it resumes its pods.
 
     `ended` are the ids of containers that were stopped while no kubelet ran. `is_loaded` tells whether the runtime
-    has got an image as an archive.
+    has got an image as an archive. `held_digest` and `pull_digest` are the runtime's view of tags.
     """
 
     fleet: Fleet
@@ -77,6 +77,8 @@ class Kubelet:
     disk: Files | None = None
     ended: set[str] = field(default_factory=set)
     is_loaded: Callable[[str], bool] = lambda image: False
+    held_digest: Callable[[str], str] = lambda image: ""
+    pull_digest: Callable[[str], str] = lambda image: ""
     _unattended: list[RunningContainer] = field(default_factory=list)
     _runs: dict[Key, PodRun] = field(default_factory=dict)
     _images: set[str] = field(default_factory=set)
@@ -149,11 +151,15 @@ class Kubelet:
 
     def has_image(self, image: str) -> bool:
         """Whether the node has the image already."""
-        return image in self._images or self.is_loaded(image)
+        return image in self._images or self.is_loaded(image) or bool(self.held_digest(image))
 
     def add_image(self, image: str) -> None:
         """Record that the image was pulled."""
         self._images.add(image)
+
+    def digest_of(self, image: str, *, pulls: bool) -> str:
+        """The image by its digest, as the node has it, or gets it if it `pulls`; empty if it has none."""
+        return self.pull_digest(image) if pulls else self.held_digest(image)
 
     def crash(self, pod: Key) -> int | None:
         """The exit status with which this pod's containers crash; None if they do not."""

@@ -43,6 +43,9 @@ class NodeContext(Protocol):
     def add_image(self, image: str) -> None:
         """Record that the image was pulled."""
 
+    def digest_of(self, image: str, *, pulls: bool) -> str:
+        """The image by its digest, as the node has it, or gets it if it `pulls`; empty if it has none."""
+
     def crash(self, pod: Key) -> int | None:
         """The exit status with which this pod's containers crash; None if they do not."""
 
@@ -179,6 +182,7 @@ def _pull(run: PodRun, container: ContainerRun, spec: Object, pod: Object, conte
         yield PodEvent("Failed", "Error: InvalidImageName", container.name, "Warning")
     elif context.has_image(image) and spec.get("imagePullPolicy") != "Always":
         yield PodEvent("Pulled", f'Container image "{image}" already present on machine', container.name)
+        container.digest = context.digest_of(image, pulls=False)
         container.schedule("start", context.now + context.pace.start)
     elif spec.get("imagePullPolicy") == "Never":
         container.set_waiting(
@@ -210,6 +214,7 @@ def _finish_pull(
     size = images.size_of(image)
     text = f'Successfully pulled image "{image}" in {took} ({took} including waiting). Image size: {size} bytes.'
     context.add_image(image)
+    container.digest = context.digest_of(image, pulls=True)
     container.schedule("start", context.now + context.pace.start)
     yield PodEvent("Pulled", text, container.name)
 

@@ -38,6 +38,7 @@ _FIELDS = ("initContainerStatuses", "containerStatuses", "ephemeralContainerStat
 
 def _restore_state(container: ContainerRun, old_status: Object) -> None:
     container.attempt, container.ready = old_status.get("restartCount", 0), old_status.get("ready", False)
+    container.digest = image if "@" in (image := old_status.get("imageID", "")) else ""
     state, last = old_status.get("state") or {}, (old_status.get("lastState") or {}).get("terminated")
     if last:
         container.last = _restore_end(last, container.attempt - 1)

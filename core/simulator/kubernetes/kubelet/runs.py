@@ -53,6 +53,8 @@ class ContainerRun:
     probes: float = NEVER
     failures: int = 0
     pulls: int = 0
+    digest: str = ""
+    """Its image as "REGISTRY/REPOSITORY@DIGEST", if that has a digest."""
     crashes: int = 0
     output: str | None = None
     """What the command of a job has printed."""

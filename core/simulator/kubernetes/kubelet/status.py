@@ -119,7 +119,7 @@ def container_status(run: PodRun, container: ContainerRun, spec: Object) -> Obje
     status: Object = {
         "name": container.name,
         "image": spec["image"],
-        "imageID": image_id(spec["image"]) if has_run else "",
+        "imageID": (container.digest or image_id(spec["image"])) if has_run else "",
         "ready": container.ready or (container.kind == "init" and container.succeeded),
         "started": container.state == "running",
         "restartCount": container.attempt,

@@ -32,6 +32,9 @@ class Node:
     def add_image(self, image: str) -> None:
         self.images.add(image)
 
+    def digest_of(self, image: str, *, pulls: bool) -> str:
+        return ""
+
     def crash(self, pod: Key) -> int | None:
         return self.crashing
 
