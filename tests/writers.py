@@ -19,7 +19,7 @@ async def one_writer(cluster: Cluster, namespace: str, claim: str) -> AsyncItera
     history: list[set[str]] = [set()]
 
     def note(delta: object) -> None:
-        if isinstance(delta, Added) and claim in delta.row.writable_claims:
+        if isinstance(delta, Added) and claim in delta.row.spec.writable_claims:
             history.append(history[-1] | {delta.row.metadata.uid})
         elif isinstance(delta, Deleted):
             history.append(history[-1] - {delta.row.metadata.uid})
@@ -28,7 +28,7 @@ async def one_writer(cluster: Cluster, namespace: str, claim: str) -> AsyncItera
         note(delta)
     first = history[-1]
     yield
-    last = {row.metadata.uid for row in await cluster.list(path, Replica) if claim in row.writable_claims}
+    last = {row.metadata.uid for row in await cluster.list(path, Replica) if claim in row.spec.writable_claims}
     async with asyncio.timeout(60):
         while history[-1] != last:
             note(await anext(deltas))

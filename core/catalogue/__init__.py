@@ -3,11 +3,20 @@
 It loads entries and checks documents against them; their model and expansion are in `core.model.catalogue`.
 """
 
-from core.catalogue.library import Library, entries, expand_applications, find_mistakes, library, with_known_replicas
+from core.catalogue.library import (
+    Library,
+    as_expanded,
+    entries,
+    expand_applications,
+    find_mistakes,
+    library,
+    with_known_replicas,
+)
 from core.catalogue.warnings import component_warnings, find_warnings, public_database_warnings
 
 __all__ = [
     "Library",
+    "as_expanded",
     "component_warnings",
     "entries",
     "expand_applications",

@@ -138,6 +138,11 @@ def with_known_replicas(pod: KubernetesPod) -> KubernetesPod:
     """The pod with its effective number of replicas; unchanged if it no longer matches the catalogue."""
     if "replicas" in pod.model_fields_set or not any(application.catalogue for application in pod.applications):
         return pod.with_default_replicas()
+    return as_expanded(pod)
+
+
+def as_expanded(pod: KubernetesPod) -> KubernetesPod:
+    """The pod with its catalogue applications filled in; unchanged if it no longer matches the catalogue."""
     try:
         return expand_pod(pod, library().entries)
     except (ValueError, EntryFailed):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from core.catalogue.library import library
+from core.model.checks.writers import SHARING, replica_conflict
 from core.model.ports.connections import ApplicationHost, application_hosts
 from core.model.schema.container import Application
 from core.model.schema.declaration import Declaration
@@ -28,20 +29,16 @@ def public_database_warnings(declared: Declaration) -> list[str]:
 
 def component_warnings(component: ApplicationHost) -> list[str]:
     """The warnings about a pod or a Docker host."""
-    shared = _shared_claim_warnings(component) if isinstance(component, KubernetesPod) else []
-    return shared + [
+    writers = _writer_warnings(component) if isinstance(component, KubernetesPod) else []
+    return writers + [
         warning for application in component.applications for warning in _missing_login_warnings(component, application)
     ]
 
 
-def _shared_claim_warnings(pod: KubernetesPod) -> list[str]:
-    if not pod.writable_claims or pod.max_replicas < 2:
-        return []
-    return [
-        f"pod {pod.name}: {pod.max_replicas} replicas would write to the same files in claim "
-        f"{', '.join(sorted(pod.writable_claims))}, which corrupts a database – "
-        "set `replicas: 1` unless the program is made to share its files"
-    ]
+def _writer_warnings(pod: KubernetesPod) -> list[str]:
+    """Only a stored document can have such a pod."""
+    conflict = replica_conflict(pod)
+    return [f"pod {pod.name}: {conflict} – set `replicas: 1`, or give the volume {SHARING}"] if conflict else []
 
 
 def _missing_login_warnings(component: ApplicationHost, application: Application) -> list[str]:

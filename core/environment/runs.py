@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
 
 from core.api.home.runs import SIMULATED
-from core.catalogue import public_database_warnings, with_known_replicas
+from core.catalogue import as_expanded, public_database_warnings
 from core.catalogue.kept_images import images_after, kept_image_warnings, save_images
 from core.engine.run import Run, RunRequest, Stage
 from core.engine.step import Change, Graph, Report, Step
@@ -29,10 +29,11 @@ from core.environment.plan.replacements import (
 from core.environment.plan.stand_ins import find_stand_in, joining_steps, may_need_stand_in
 from core.environment.restricted_deployment import save_choice
 from core.model.checks.exempt_machines import exemption_warnings
+from core.model.checks.writers import SHARING, replica_conflict
 from core.model.document import dump
 from core.model.environment import Environment
 from core.model.phases import Phase
-from core.model.scaling import with_gateway_count, with_replicas, with_worker_count, without_machine
+from core.model.scaling import ScalingLimit, with_gateway_count, with_replicas, with_worker_count, without_machine
 from core.model.schema.pod import KubernetesPod
 from core.store.drafts import Draft
 from core.store.environments import EnvironmentRecord
@@ -70,8 +71,11 @@ def _gateways(by: int) -> Scaled:
 
 def _replicas(by: int) -> Scaled:
     def scaled(environment: Environment, name: str) -> Environment:
-        replicas = next(with_known_replicas(pod).min_replicas for pod in environment.pods() if pod.name == name)
-        return with_replicas(environment, name, replicas + by)
+        pod = next(as_expanded(pod) for pod in environment.pods() if pod.name == name)
+        changed = with_replicas(environment, name, replicas := pod.min_replicas + by)
+        if by > 0 and (conflict := replica_conflict(pod.model_copy(update={"replicas": replicas}))):
+            raise ScalingLimit(f"{name} has one writer: {conflict} – give the volume {SHARING}")
+        return changed
 
     return scaled
 

@@ -12,6 +12,7 @@ from core.model.checks.futile_values import futile_values
 from core.model.checks.host_paths import host_path_contradictions
 from core.model.checks.ingress_hosts import annotation_contradictions
 from core.model.checks.machine_settings import worded_sysctls
+from core.model.checks.writers import several_writers
 from core.model.contradiction import Contradiction
 from core.model.environment import Environment
 from core.model.schema.declaration import Declaration
@@ -21,7 +22,7 @@ from core.support.errors import Refusal
 
 def find_mistakes(declaration: Declaration) -> list[Contradiction]:
     """The mistakes of a new document; raises `Refusal` if the settings cannot be read."""
-    mistakes = catalogue.find_mistakes(declaration) or _host_paths(expand(declaration, library().entries))
+    mistakes = catalogue.find_mistakes(declaration) or _of_volumes(expand(declaration, library().entries))
     return [
         *misleading_addresses(declaration),
         *futile_values(declaration),
@@ -41,6 +42,10 @@ def refuse_host_paths(environment: Environment) -> None:
     if mistakes := _host_paths(environment):
         details = "; ".join(f"{dotted_path(mistake.path)}: {mistake.found}" for mistake in mistakes)
         raise Refusal(f"host paths that are not allowed: {details}", where=environment.name, fix=mistakes[0].allowed)
+
+
+def _of_volumes(expanded: Declaration) -> list[Contradiction]:
+    return [*_host_paths(expanded), *several_writers(expanded)]
 
 
 def _host_paths(declaration: Declaration) -> list[Contradiction]:

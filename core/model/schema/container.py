@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import posixpath
 from typing import Annotated, Any, Literal
 
 from pydantic import Field, PlainValidator
@@ -26,6 +27,15 @@ Memory = Annotated[
 ]
 
 
+def claim_title(name: str) -> str:
+    """What tells a claim from the other volumes of its cluster or Docker host."""
+    return f"claim {name}"
+
+
+def host_path_title(path: str) -> str:
+    return f"host path {posixpath.normpath(path)}"
+
+
 class TemporaryVolume(Declared):
     """An empty directory that lives as long as the pod."""
 
@@ -33,11 +43,16 @@ class TemporaryVolume(Declared):
 
 
 class HostPathVolume(Declared):
-    """A directory on the machine that runs the container."""
+    """A directory on the machine that runs the container; it has one writer, unless it is `shared`."""
 
     kind: Literal["host-path"] = Field("host-path", description="host-path")
     path: MachinePath = Field(description="an absolute path on the machine, without `..`")
     read_only: Boolean = Field(False, description="true or false", exclude_if=lambda read_only: not read_only)
+    shared: Boolean = Field(False, description="true or false", exclude_if=lambda shared: not shared)
+
+    @property
+    def title(self) -> str:
+        return host_path_title(self.path)
 
 
 class ClaimVolume(Declared):
@@ -45,6 +60,7 @@ class ClaimVolume(Declared):
 
     With a `size` the claim is created if it does not exist, and remains when its pod is deleted; without one it must
     exist. Set `owner` for images that do not run as root, because a new volume of a cluster belongs to root.
+    It has one writer, unless it is `shared`.
     """
 
     kind: Literal["claim"] = Field("claim", description="claim")
@@ -56,6 +72,11 @@ class ClaimVolume(Declared):
         None, description="the name of a storage class; by default that of the cluster"
     )
     keep_copy: Boolean = Field(True, description="true or false", exclude_if=lambda value: value)
+    shared: Boolean = Field(False, description="true or false", exclude_if=lambda shared: not shared)
+
+    @property
+    def title(self) -> str:
+        return claim_title(self.claim)
 
 
 DockerVolume = Annotated[
@@ -253,3 +274,20 @@ class Application(Declared):
         return {
             volume.claim for volume in self.volumes.values() if isinstance(volume, ClaimVolume) and not volume.read_only
         }
+
+    @property
+    def writable_volumes(self) -> dict[str, ClaimVolume | HostPathVolume]:
+        """The claims and host paths to which the application may write, by their paths in the container."""
+        volumes = self.volumes.items()
+        return {path: each for path, each in volumes if not (isinstance(each, TemporaryVolume) or each.read_only)}
+
+    @property
+    def exclusive_volumes(self) -> set[str]:
+        """The titles of the volumes to which nothing else may write while the application runs."""
+        return {volume.title for volume in self.writable_volumes.values() if not volume.shared}
+
+    @property
+    def exclusive_claims(self) -> set[str]:
+        """The names of the claims among those."""
+        volumes = self.writable_volumes.values()
+        return {volume.claim for volume in volumes if isinstance(volume, ClaimVolume) and not volume.shared}

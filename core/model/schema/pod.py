@@ -36,7 +36,7 @@ class KubernetesPod(BaseComponent):
     """A group of applications that share an address, with a number of `replicas`.
 
     Its name is used for the workload and as a label's value, so it has at most 63 characters. With 0 replicas it is one
-    bare pod, which is not restarted on another machine. The default number depends on its claims, which may come from
+    bare pod, which is not restarted on another machine. The default number depends on its volumes, which may come from
     the catalogue: see `with_default_replicas`.
     """
 
@@ -72,9 +72,18 @@ class KubernetesPod(BaseComponent):
         """The names of the claims to which its applications may write."""
         return {claim for application in self.applications for claim in application.writable_claims}
 
+    @property
+    def exclusive_volumes(self) -> set[str]:
+        """The titles of the volumes that allow only one replica at a time."""
+        return {title for application in self.applications for title in application.exclusive_volumes}
+
+    @property
+    def has_writable_volumes(self) -> bool:
+        return any(application.writable_volumes for application in self.applications)
+
     def with_default_replicas(self) -> KubernetesPod:
-        """The pod with one replica if it has a writable claim, and the document gives no number."""
-        if "replicas" in self.model_fields_set or not self.writable_claims:
+        """The pod with one replica if it writes to a claim or host path, and the document gives no number."""
+        if "replicas" in self.model_fields_set or not self.has_writable_volumes:
             return self
         return self.model_copy(update={"replicas": 1})
 

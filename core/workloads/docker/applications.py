@@ -203,10 +203,8 @@ class ContainerRemoval:
         declared = self._declared.get(container.labels.get(labels.APPLICATION, ""))
         if declared is None:
             return "its application is no longer declared"
-        writable_claims = {claim for application in self._declared.values() for claim in application.writable_claims}
-        return (
-            "its volume moves to another application" if (container.volumes - declared.claims) & writable_claims else ""
-        )
+        exclusive = {claim for application in self._declared.values() for claim in application.exclusive_claims}
+        return "its volume moves to another application" if (container.volumes - declared.claims) & exclusive else ""
 
 
 def find_placements(context: DockerHostContext, containers: Sequence[Container]) -> dict[str, Placement]:

@@ -1,8 +1,8 @@
 """Replaces the version of an application on a Docker host.
 
-Only one container can have a published port or a writable volume. So the new version is tried out beside the running
-one without clients, if it writes to no volume, and answers for it while the application's container is exchanged.
-The old container stays until the new one has passed.
+Only one container can have a published port or write to a volume that is not shared. So the new version is tried out
+beside the running one without clients, if it has no such volume, and answers for it while the application's
+container is exchanged. The old container stays until the new one has passed.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from typing import Any
 
 from core.engine.step import Change, Report, Step
 from core.model.phases import Phase
-from core.model.schema.container import Application, HostPathVolume
+from core.model.schema.container import Application
 from core.store.vault import mask_secrets
 from core.support.deadlines import Deadline
 from core.support.errors import Trouble, Unreachable
@@ -143,9 +143,7 @@ class Containers:
     async def _address_beside(self) -> str:
         """A free address for a second container; empty if there is none, or if two must not run at once."""
         application, host = self._application, self._context.host
-        paths = (volume for volume in application.volumes.values() if isinstance(volume, HostPathVolume))
-        has_host_path = any(not volume.read_only for volume in paths)
-        if application.writable_claims or has_host_path or not self.watch.seconds:
+        if application.exclusive_volumes or not self.watch.seconds:
             return ""
         async with self._context.engine() as engine:
             placements = find_placements(self._context, await engine.containers(self._context.owner))

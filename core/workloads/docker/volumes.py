@@ -35,8 +35,8 @@ async def volume_directories(engine: Engine, owner: Owner, declared: Iterable[Ap
 
 
 async def writable_volumes(context: DockerHostContext, application: Application) -> list[Volume]:
-    """The application's writable volumes that exist, and where their data is."""
-    if not application.writable_claims:
+    """The application's volumes that exist and are neither read-only nor shared, and where their data is."""
+    if not application.exclusive_claims:
         return []
     async with context.engine() as engine:
         directories, running = await host_volumes(engine, context.owner, [application]), await engine.all_running()
@@ -44,7 +44,7 @@ async def writable_volumes(context: DockerHostContext, application: Application)
     users = {name: container.name for container in others for name in container.volumes}
     return [
         _volume(context, name, directories[name], users.get(name, ""))
-        for name in sorted(application.writable_claims & directories.keys())
+        for name in sorted(application.exclusive_claims & directories.keys())
     ]
 
 

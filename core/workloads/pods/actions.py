@@ -102,7 +102,7 @@ async def recreate_pod(
 
 
 async def _delete_replicas(cluster: Cluster, pod: KubernetesPod, tenant: Tenant, replicas: Sequence[PodRow]) -> None:
-    if pod.writable_claims and pod.effective_workload != "Pod":
+    if pod.exclusive_volumes and pod.effective_workload != "Pod":
         await replace_replicas(cluster, pod.effective_workload, tenant, pod.name)
         return
     for replica in replicas:

@@ -1,4 +1,4 @@
-"""Ensures that only one pod writes to a claim: the old pod terminates before the next one starts.
+"""Ensures that only one pod writes to a claim or host path: the old pod terminates before the next one starts.
 
 ReadWriteOnce admits any number of pods on one node, and a controller replaces a deleted pod while it still terminates
 (kubernetes.io: "Access Modes" of persistent volumes, and "Recreate Deployment").
@@ -8,22 +8,29 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import Any
+
+import msgspec
 
 from core.engine.step import Change, Report
 from core.kube.client import paths
-from core.kube.client.api import Cluster
+from core.kube.client.api import Cluster, Object
 from core.kube.client.waiting import wait_until
 from core.kube.operations.scale import scale
 from core.kube.rows import Metadata
 from core.kube.rows.common import Part
-from core.model.schema.container import MAX_GRACE_PERIOD
+from core.model.checks.writers import SHARING
+from core.model.schema.container import MAX_GRACE_PERIOD, claim_title, host_path_title
 from core.model.schema.pod import KubernetesPod
 from core.support.deadlines import awaiting_turn
-from core.support.errors import Transient
+from core.support.decodable import decodable
+from core.support.errors import Refusal, Transient
 from core.workloads.pods.context import WorkloadContext
+from core.workloads.pods.ownership import labels_of
+from core.workloads.pods.plan_summary import pod_spec
 from core.workloads.pods.process_settings import DEFAULT_GRACE_PERIOD
 from core.workloads.pods.rendering import API_VERSIONS, RESOURCES
-from core.workloads.tenant import ID, MANIFEST, Tenant
+from core.workloads.tenant import ID, MANAGED_BY, MANAGER, MANIFEST, Tenant
 
 _TERMINATION_MARGIN = 60.0
 """Seconds that a pod may take to end, beyond its grace period."""
@@ -36,13 +43,52 @@ class _Claim(Part, frozen=True):
     read_only: bool = False
 
 
+class _HostPath(Part, frozen=True):
+    path: str
+
+
 class _Volume(Part, frozen=True):
+    name: str = ""
     persistent_volume_claim: _Claim | None = None
+    host_path: _HostPath | None = None
+
+
+class _Mount(Part, frozen=True):
+    name: str
+    read_only: bool = False
+
+
+class _Container(Part, frozen=True):
+    volume_mounts: tuple[_Mount, ...] = ()
 
 
 class _Spec(Part, frozen=True):
     volumes: tuple[_Volume, ...] = ()
+    containers: tuple[_Container, ...] = ()
+    affinity: dict[str, Any] | None = None
     termination_grace_period_seconds: int = DEFAULT_GRACE_PERIOD
+
+    @property
+    def writable_claims(self) -> set[str]:
+        claims = (volume.persistent_volume_claim for volume in self.volumes)
+        return {claim.claim_name for claim in claims if claim and not claim.read_only}
+
+    @property
+    def writable_volumes(self) -> set[str]:
+        """The claims and host paths, by the titles that a document's volumes have."""
+        written = {mount.name for each in self.containers for mount in each.volume_mounts if not mount.read_only}
+        paths = (volume.host_path.path for volume in self.volumes if volume.host_path and volume.name in written)
+        return {*map(claim_title, self.writable_claims), *map(host_path_title, paths)}
+
+    @property
+    def is_single_writer(self) -> bool:
+        """For the pods of a document: only those that share their volumes are kept together."""
+        return bool(self.writable_volumes) and "podAffinity" not in (self.affinity or {})
+
+
+def is_single_writer(spec: Object) -> bool:
+    """Whether only one replica with this spec, which a KubernetesPod has produced, may run at a time."""
+    return msgspec.convert(spec, decodable(_Spec)).is_single_writer
 
 
 class _Status(Part, frozen=True):
@@ -50,16 +96,11 @@ class _Status(Part, frozen=True):
 
 
 class Replica(Part, frozen=True):
-    """A pod in the cluster, with its claims."""
+    """A pod in the cluster, with its volumes."""
 
     metadata: Metadata
     spec: _Spec = _Spec()
     status: _Status = _Status()
-
-    @property
-    def writable_claims(self) -> set[str]:
-        claims = (volume.persistent_volume_claim for volume in self.spec.volumes)
-        return {claim.claim_name for claim in claims if claim and not claim.read_only}
 
     @property
     def workload(self) -> str:
@@ -88,9 +129,9 @@ async def stop_replicas(cluster: Cluster, kind: str, tenant: Tenant, pod: str) -
 
 
 async def sole_writer(cluster: Cluster, namespace: str, name: str) -> tuple[str, Tenant, str] | None:
-    """Workload kind, tenant and name of the KubernetesPod whose only replica this is, if it has a writable claim."""
+    """Workload kind, tenant and name of the KubernetesPod whose only replica this is, if it has one writer."""
     replica = await cluster.read(paths.pod(namespace, name), Replica)
-    if replica is None or not replica.writable_claims or replica.workload == "Pod":
+    if replica is None or not replica.spec.is_single_writer or replica.workload == "Pod":
         return None
     labels = replica.metadata.labels
     tenant = Tenant.of(namespace, labels)
@@ -100,14 +141,25 @@ async def sole_writer(cluster: Cluster, namespace: str, name: str) -> tuple[str,
     return (replica.workload, tenant, labels[ID]) if len(replicas) == 1 else None
 
 
+async def refuse_second_writer(cluster: Cluster, path: str, replicas: int) -> None:
+    """Raise `Refusal` if the workload at this path is a KubernetesPod with one writer, and would get more replicas."""
+    if replicas < 2 or (workload := await cluster.get(path)) is None:
+        return
+    labels, name = labels_of(workload), workload["metadata"]["name"]
+    is_declared = labels.get(MANAGED_BY) == MANAGER and ID in labels and MANIFEST not in labels
+    if is_declared and replicas > workload["spec"].get("replicas", 1) and is_single_writer(pod_spec(workload)):
+        what = f"{name} has one writer: {replicas} replicas would write to the same files, which corrupts a database"
+        raise Refusal(what, where=cluster.name, fix=f"in the document, give its volume {SHARING}")
+
+
 async def wait_for_previous_writers(cluster: Cluster, tenant: Tenant, pod: KubernetesPod) -> None:
-    """Wait until no terminating pod, whoever created it, writes to one of this pod's claims."""
-    claims = pod.writable_claims
+    """Wait until no terminating pod, whoever created it, writes to a volume of which this pod is the one writer."""
+    volumes = pod.exclusive_volumes
 
     def is_previous_writer(replica: Replica) -> bool:
-        return replica.metadata.deletion_timestamp is not None and bool(replica.writable_claims & claims)
+        return replica.metadata.deletion_timestamp is not None and bool(replica.spec.writable_volumes & volumes)
 
-    if claims:
+    if volumes:
         await _wait_until_gone(cluster, tenant, is_previous_writer)
 
 
@@ -115,7 +167,7 @@ async def other_writers(cluster: Cluster, tenant: Tenant, pod: str) -> dict[str,
     """By claim, the name of a pod that writes to it and is no replica of this one."""
     replicas = _unfinished(await cluster.list(paths.pods(tenant.namespace), Replica))
     others = (each for each in replicas if not tenant.owned_by(pod)(each.metadata.labels))
-    return {claim: other.metadata.name for other in others for claim in other.writable_claims}
+    return {claim: other.metadata.name for other in others for claim in other.spec.writable_claims}
 
 
 class PreviousWriters:
@@ -126,11 +178,11 @@ class PreviousWriters:
 
     def __init__(self, context: WorkloadContext) -> None:
         self._context = context
-        self._claims = {pod.name: pod.writable_claims for pod in context.pods}
-        self._writable_claims = {claim for claims in self._claims.values() for claim in claims}
+        self._written = {pod.name: _written_by(pod) for pod in context.pods}
+        self._exclusive = {title for pod in context.pods for title in pod.exclusive_volumes}
         for manifest in (manifest for component in context.manifests for manifest in component.manifests):
             if manifest["metadata"].get("namespace", context.tenant.namespace) == context.tenant.namespace:
-                self._writable_claims.update(_mounted_claims(manifest))
+                self._exclusive.update(map(claim_title, _mounted_claims(manifest)))
 
     async def probe(self) -> Sequence[Change]:
         return [Change("stop", f"pod {name}, whose claim moves to another pod") for name in await self._pods()]
@@ -148,7 +200,7 @@ class PreviousWriters:
             report(f"pod {name} stopped, because its claim moves to another pod")
 
     async def _pods(self) -> dict[str, Replica]:
-        if not self._writable_claims or not self._context.exists():
+        if not self._exclusive or not self._context.exists():
             return {}
         cluster, path = await self._context.cluster(), self._context.path("v1", "pods")
         replicas = _unfinished(await cluster.list(path, Replica, labels=self._context.tenant.pod_selector))
@@ -159,7 +211,11 @@ class PreviousWriters:
         if (replica.workload, pod) in self._context.raw_objects:
             # A manifest takes over the workload itself, and with it the replacement of its replicas.
             return False
-        return bool((replica.writable_claims - self._claims.get(pod, set())) & self._writable_claims)
+        return bool((replica.spec.writable_volumes - self._written.get(pod, set())) & self._exclusive)
+
+
+def _written_by(pod: KubernetesPod) -> set[str]:
+    return {volume.title for application in pod.applications for volume in application.writable_volumes.values()}
 
 
 def _mounted_claims(node: object) -> Iterator[str]:

@@ -11,7 +11,6 @@ from core.api.live.selectors import parse_selector, selects
 from core.engine.step import Change, Report
 from core.kube.client.selectors import selector_of
 from core.kube.rows import DIGEST, Selector
-from core.model.schema.container import ClaimVolume
 from core.model.schema.pod import Autoscaled, KubernetesPod
 from core.support.decodable import decodable
 from core.workloads.pods.context import WorkloadContext
@@ -100,8 +99,7 @@ class Policies:
             + sum(pool.count for pool in cluster.pools if not pool.taints)
             for cluster in clusters
         )
-        volumes = (volume for application in self._pod.applications for volume in application.volumes.values())
-        return workers > 1 and not any(isinstance(volume, ClaimVolume) for volume in volumes)
+        return workers > 1 and not (self._pod.claims or self._pod.has_writable_volumes)
 
     def _conflicts(self, budget: Manifest) -> bool:
         if budget["metadata"]["name"] == self._pod.name:

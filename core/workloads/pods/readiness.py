@@ -156,7 +156,7 @@ class Readiness:
     async def _replace_old_pods(self, cluster: Cluster, report: Report) -> None:
         """Replace a ReplicationController's outdated pods one after another, each time waiting for the new pod."""
         outdated = [pod for pod in await self._pods(cluster) if is_outdated(pod, self._digest)]
-        if outdated and self._pod.writable_claims and self._kind == "ReplicationController":
+        if outdated and self._pod.exclusive_volumes and self._kind == "ReplicationController":
             await replace_replicas(cluster, self._kind, self._context.tenant, self._pod.name)
             report(f"pod {self._pod.name}: its replicas have ended, because its declaration has changed")
             outdated = []

@@ -34,7 +34,7 @@ from core.model.schema.pod import KubernetesPod
 from core.model.schema.scope import Protocol, Scope
 from core.store.vault import MarkedSecret
 from core.workloads.pods.process_settings import pod_settings, security_context
-from core.workloads.pods.scheduling import with_patience, with_scheduling_rules
+from core.workloads.pods.scheduling import on_one_machine, with_patience, with_scheduling_rules
 from core.workloads.tenant import APPLICATION, SOLE_TENANT, Tenant
 from core.workloads.variable_expansion import escape_for_kubelet, expand_probe_argument, sort_by_dependency
 from core.workloads.variables import Value, Variables, is_file
@@ -94,7 +94,7 @@ def workload_manifest(
         manifest["spec"]["replicas"] = pod.clamp_replicas(current_replicas)
     if kind == "Deployment":
         # Nor is the strategy, which changes without new pods.
-        manifest["spec"]["strategy"] = {"type": RECREATE if pod.writable_claims else "RollingUpdate"}
+        manifest["spec"]["strategy"] = {"type": RECREATE if pod.exclusive_volumes else "RollingUpdate"}
     return manifest
 
 
@@ -159,7 +159,11 @@ def _pod_spec(pod: KubernetesPod, variables: Variables, tenant: Tenant) -> Manif
             _container(pod.name, application, variables[application.name]) for application in pod.applications
         ]
     }
-    parts = {"initContainers": _chown_containers(pod), "volumes": [*_volumes(pod), *_file_volumes(pod)]}
+    parts = {
+        "initContainers": _chown_containers(pod),
+        "volumes": [*_volumes(pod), *_file_volumes(pod)],
+        "affinity": on_one_machine(pod, tenant),
+    }
     if any(with_registry(application.image).startswith(tenant.private_images) for application in pod.applications):
         spec["imagePullSecrets"] = [{"name": tenant.pull_secret}]
     return spec | {key: value for key, value in parts.items() if value} | pod_settings(pod, tenant)

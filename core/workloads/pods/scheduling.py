@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Any
 
-from core.model.schema.container import ClaimVolume
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.scope import Scope
 from core.workloads.tenant import Tenant
@@ -39,22 +38,32 @@ def with_scheduling_rules(spec: dict[str, Any], pod: KubernetesPod, tenant: Tena
     if published and "terminationGracePeriodSeconds" in spec:
         # The delay counts against the period (kubernetes.io, "Termination of Pods").
         spec = spec | {"terminationGracePeriodSeconds": spec["terminationGracePeriodSeconds"] + _DELAY_SECONDS}
-    return spec | {
-        "containers": [
-            container | {"lifecycle": _SHUTDOWN_DELAY} if published else container for container in spec["containers"]
-        ],
+    if published:
+        spec = spec | {"containers": [container | {"lifecycle": _SHUTDOWN_DELAY} for container in spec["containers"]]}
+    spread = {
         "topologySpreadConstraints": [nodes],
         "affinity": {"podAntiAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [zones]}},
     }
+    return spec if "affinity" in spec else spec | spread
+
+
+def on_one_machine(pod: KubernetesPod, tenant: Tenant) -> dict[str, Any]:
+    """The affinity that keeps replicas together if they share their volumes, which only one machine has or can attach.
+
+    The first replica may go anywhere (kubernetes.io, "Assigning Pods to Nodes", inter-pod affinity to themselves).
+    """
+    if not pod.has_writable_volumes or pod.exclusive_volumes:
+        return {}
+    term = {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": tenant.replica_labels(pod.name)}}
+    return {"podAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
 
 
 def with_patience(spec: dict[str, Any], pod: KubernetesPod, tenant: Tenant) -> dict[str, Any]:
-    """The pod spec with Kubernetes' default tolerations, if the pod is bare or has a claim.
+    """The pod spec with Kubernetes' default tolerations, if the pod is bare, has a claim or writes to a host path.
 
     Evicting such a pod from a silent node would not bring it back any sooner. In a shared cluster, the spec is
     unchanged.
     """
-    volumes = (volume for application in pod.applications for volume in application.volumes.values())
-    is_pinned = pod.effective_workload == "Pod" or any(isinstance(volume, ClaimVolume) for volume in volumes)
+    is_pinned = pod.effective_workload == "Pod" or pod.claims or pod.has_writable_volumes
     tolerations = [*spec.get("tolerations", ()), *_PATIENCE]
     return spec | {"tolerations": tolerations} if is_pinned and not tenant.is_shared else spec

@@ -235,7 +235,7 @@ def _needs_new_template(desired: Manifest, live: Object | None) -> bool:
 
 
 def _needs_recreate_strategy(desired: Manifest, live: Object) -> bool:
-    """Whether a Deployment with a writable claim would start a new pod before the old one has ended."""
+    """Whether a Deployment with one writer would start a new pod before the old one has ended."""
     desired_type, live_type = (workload["spec"].get("strategy", {}).get("type") for workload in (desired, live))
     return bool(desired_type == RECREATE and live_type != RECREATE)
 

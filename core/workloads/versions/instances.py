@@ -35,7 +35,7 @@ class Instances(Protocol):
         ...
 
     async def volumes(self) -> Sequence[Volume]:
-        """The declared writable claims that have data."""
+        """The declared claims that have data, and to which only this unit writes."""
         ...
 
     async def installed(self) -> Installed | None:

@@ -121,7 +121,7 @@ class Replacement:
         """Around the jobs that precede a version. They have its volumes, so the copy comes first."""
         self._awaits_previous = await self.instances.serves()
         try:
-            if any(application.writable_claims for application in self.data.applications):
+            if any(application.exclusive_claims for application in self.data.applications):
                 with awaiting_turn():
                     await self._prepare(desired, report)
             yield

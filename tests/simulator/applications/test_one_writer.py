@@ -1,4 +1,4 @@
-"""No two pods have a writable claim at once, whatever is done to them; the tests build on each other."""
+"""No two pods write to a volume at once unless it is shared; the tests build on each other."""
 
 from __future__ import annotations
 
@@ -11,12 +11,15 @@ from core.kube.client import paths
 from core.kube.rows import PodRow
 from core.kube.tables.kinds import POD
 from core.operations.performing.instances import recreate
+from core.support.errors import Refusal
+from core.workloads.pods.claim_writers import refuse_second_writer
 from tests.outliving import manifest, raw
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, Part, application, document, host, pod
 from tests.writers import one_writer
 
 LEDGER = {"/data": {"kind": "claim", "claim": "ledger", "size": "1Gi"}}
+FOLDER = {"kind": "host-path", "path": "/srv/files"}
 
 
 def database(name: str = "db", colour: str = "blue", **fields: Any) -> Part:
@@ -78,14 +81,41 @@ async def test_a_recreated_pod_starts_after_the_old_one_has_ended(lab: Applicati
     assert await lab.plan() == []
 
 
-async def test_more_replicas_get_a_warning_in_apply_plan_and_scaling(lab: Applications) -> None:
-    warning = "pod db: 2 replicas would write to the same files in claim ledger"
-    assert (await lab.act("db", "scale-pod-up")).good
-    assert any(warning in line for line in lab.report.texts)
-    assert len(await lab.uids("db")) == 2
-    assert "warning" not in await lab.backend.documents.apply(DOCUMENT, "lab.yaml")
-    assert warning in await lab.backend.documents.apply(document(CLUSTER, database(colour="x", replicas=2)), "lab.yaml")
-    assert any(warning in text for step in await lab.plan() for text in step["advice"])
+async def test_a_single_writer_is_not_scaled(lab: Applications) -> None:
+    with pytest.raises(Refusal, match=r"2 replicas would write to the same files in claim ledger.*`shared: true`"):
+        await lab.act("db", "scale-pod-up")
+    async with lab.cluster() as cluster:
+        with pytest.raises(Refusal, match="db has one writer"):
+            await refuse_second_writer(cluster, paths.item("apps/v1", "deployments", "default", "db"), 2)
+    assert len(await lab.uids("db")) == 1
+
+
+def writer(name: str, volume: Part, colour: str = "blue", **fields: Any) -> Part:
+    declared = pod(name, application("server", env={"COLOUR": colour}, volumes={"/data": volume}))
+    return {key: value for key, value in declared.items() if key != "replicas"} | fields
+
+
+async def test_a_writable_host_path_has_one_writer(lab: Applications) -> None:
+    await lab.deployed_as(document(CLUSTER, writer("files", FOLDER)))
+    deployment = await lab.object("apps/v1", "deployments", "files")
+    assert deployment and (deployment["spec"]["replicas"], deployment["spec"]["strategy"]) == (1, {"type": "Recreate"})
+    with pytest.raises(Refusal, match=f"same files in host path {FOLDER['path']}"):
+        await lab.act("files", "scale-pod-up")
+
+
+@pytest.mark.parametrize("volume", [FOLDER, LEDGER["/data"]], ids=["host-path", "claim"])
+async def test_replicas_that_share_a_volume_roll_on_one_machine(lab: Applications, volume: Part) -> None:
+    shared = volume | {"shared": True}
+    await lab.deployed_as(document(CLUSTER, writer("uploads", shared)))
+    assert (await lab.act("uploads", "scale-pod-up")).good
+    await lab.deployed_as(document(CLUSTER, writer("uploads", shared, "red", replicas=3)))
+    assert "pod uploads stopped" not in lab.report.texts
+    deployment = await lab.object("apps/v1", "deployments", "uploads")
+    assert deployment and deployment["spec"]["strategy"]["type"] == "RollingUpdate"
+    async with lab.cluster() as cluster:
+        replicas = await cluster.list(paths.pods("default"), PodRow, labels="id=uploads")
+    assert len({replica.spec.node_name for replica in replicas}) == 1
+    await lab.deployed_as(document(CLUSTER))
 
 
 async def test_a_container_is_gone_before_another_gets_its_volume(lab: Applications) -> None:
@@ -94,3 +124,13 @@ async def test_a_container_is_gone_before_another_gets_its_volume(lab: Applicati
     lines = [line for line in lab.report.texts if line.startswith("container ")]
     assert lines[0] == "container old removed, because its volume moves to another application"
     assert [mount["Name"] for mount in (await lab.container("new"))["Mounts"]] == ["ledger"]
+
+
+async def test_a_container_with_a_shared_volume_is_replaced_beside_the_old_one(lab: Applications) -> None:
+    volumes = {"/data": LEDGER["/data"] | {"shared": True}}
+    for colour in ("blue", "red"):
+        web = application("new", env={"COLOUR": colour}, volumes=volumes)
+        await lab.deployed_as(document(CLUSTER, host(web, application("old", volumes=volumes))))
+    assert "application new: the new version is tried out beside the running one, which keeps the clients" in (
+        lab.report.texts
+    )

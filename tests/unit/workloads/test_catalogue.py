@@ -15,6 +15,7 @@ from core.catalogue.library import Library
 from core.environment.runs import SCALINGS
 from core.model.document import DocumentError, dump, parse
 from core.model.environment import Environment
+from core.model.scaling import ScalingLimit
 from core.model.schema.env_values import GeneratedValue, SecretValue
 from core.model.schema.scope import Scope
 
@@ -247,7 +248,11 @@ def test_a_writable_claim_makes_one_replica_the_default(
     )
     for environment in (parse(text), parse(dump(parse(text)))):
         assert expand_applications(environment).pods()[0].replicas == (declared_value or default)
-        assert SCALINGS["scale-pod-up"](environment, "data").pods()[0].replicas == (declared_value or default) + 1
+        if default == 1:
+            with pytest.raises(ScalingLimit, match="data has one writer"):
+                SCALINGS["scale-pod-up"](environment, "data")
+        else:
+            assert SCALINGS["scale-pod-up"](environment, "data").pods()[0].replicas == (declared_value or default) + 1
 
 
 def test_ports_that_a_document_takes_from_an_entry_stay_away_when_it_is_written() -> None:

@@ -117,6 +117,20 @@ def _check_host_ports(pod: Candidate, node_info: NodeInfo, nodes: Mapping[str, N
     return "node(s) didn't have free ports for the requested pod ports" if in_use else ""
 
 
+def _check_pod_affinity(pod: Candidate, node_info: NodeInfo, nodes: Mapping[str, NodeInfo]) -> str:
+    """Pod affinity keeps the pod in the topology domains of matching pods; the first of a group may go anywhere."""
+    for term in _required(pod, "podAffinity") or ():
+        domains = {
+            topology_domain(other_node, term["topologyKey"])
+            for other_node in nodes.values()
+            if any(_is_counted(pod, neighbour, term["labelSelector"]) for neighbour in other_node.pods.values())
+        }
+        is_first = not domains and _is_counted(pod, pod.row, term["labelSelector"])
+        if not is_first and topology_domain(node_info, term["topologyKey"]) not in domains:
+            return "node(s) didn't match pod affinity rules"
+    return ""
+
+
 def _check_pod_anti_affinity(pod: Candidate, node_info: NodeInfo, nodes: Mapping[str, NodeInfo]) -> str:
     """Pod anti-affinity keeps the pod out of topology domains that contain matching pods."""
     for term in _required(pod, "podAntiAffinity") or ():
@@ -184,6 +198,7 @@ _CHECKS: tuple[Callable[[Candidate, NodeInfo, Mapping[str, NodeInfo]], str], ...
     _check_host_ports,
     _check_resources,
     _check_volumes,
+    _check_pod_affinity,
     _check_pod_anti_affinity,
     _check_topology_spread,
 )

@@ -1,6 +1,6 @@
 """The replicas of a pod, as a replacement of its version needs them.
 
-New replicas start beside the old ones where that is possible. A bare pod, one with a writable claim, and one that gets
+New replicas start beside the old ones where that is possible. A bare pod, one with a single writer, and one that gets
 another kind of workload must stop first, so their images are pulled before.
 """
 
@@ -22,7 +22,7 @@ from core.model.schema.pod import KubernetesPod
 from core.support.deadlines import Deadline
 from core.support.errors import Refusal
 from core.workloads.images import ImageUnavailable, UncoveredVolume
-from core.workloads.pods.claim_writers import stop_replicas
+from core.workloads.pods.claim_writers import is_single_writer, stop_replicas
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import apply_owned
 from core.workloads.pods.plan_summary import pod_spec
@@ -174,7 +174,7 @@ class Replicas:
     async def _install_former(self, former: Manifest, live: Object | None, report: Report) -> None:
         if live is not None and (live["kind"] != former["kind"] or live["kind"] == "Pod"):
             await self._remove(live)
-        elif live is not None and (self._pod.writable_claims or _stops_first(former)):
+        elif live is not None and (self._pod.exclusive_volumes or is_single_writer(pod_spec(former))):
             await self.stop(report)
             if live["kind"] == "Deployment":
                 await self._patch(live, {"strategy": {"rollingUpdate": None} | former["spec"]["strategy"]})
@@ -211,7 +211,7 @@ class Replicas:
         await self._previous.delete()
 
     def _runs_beside(self, live: Object) -> bool:
-        return live["kind"] == self._pod.effective_workload != "Pod" and not self._pod.writable_claims
+        return live["kind"] == self._pod.effective_workload != "Pod" and not self._pod.exclusive_volumes
 
     async def _shed(self, is_unwanted: Callable[[PodRow], bool], count: int | None, replicas: int) -> None:
         """Scale a ReplicationController down by these pods. It ends the unready ones that it creates in between."""
@@ -267,11 +267,6 @@ def _digest(workload: Object) -> str:
 
 def _images(workload: Object) -> set[str]:
     return {container["image"] for container in pod_spec(workload)["containers"]}
-
-
-def _stops_first(workload: Object) -> bool:
-    claims = (volume.get("persistentVolumeClaim") for volume in pod_spec(workload).get("volumes", ()))
-    return any(claim and not claim.get("readOnly") for claim in claims)
 
 
 def _is_decided(wanted: int, digest: str, rows: Sequence[PodRow]) -> bool:

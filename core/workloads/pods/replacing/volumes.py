@@ -11,8 +11,9 @@ from core.workloads.versions.copies import Volume
 
 
 async def pod_volumes(context: WorkloadContext, pod: KubernetesPod) -> list[Volume]:
-    """The pod's writable claims that have a volume."""
-    if not pod.writable_claims:
+    """The pod's claims that have a volume, and are neither read-only nor shared."""
+    names = {claim for application in pod.applications for claim in application.exclusive_claims}
+    if not names:
         return []
     cluster, tenant = await context.cluster(), context.tenant
     claims: list[Object] = [*await cluster.list(context.path("v1", "persistentvolumeclaims"), dict)]
@@ -21,7 +22,7 @@ async def pod_volumes(context: WorkloadContext, pod: KubernetesPod) -> list[Volu
     writers = await other_writers(cluster, tenant, pod.name)
     return [
         _volume(context, name, local.get(bound[name]), writers.get(name, ""))
-        for name in sorted(pod.writable_claims)
+        for name in sorted(names)
         if bound.get(name)
     ]
 
