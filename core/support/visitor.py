@@ -21,7 +21,7 @@ import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import TYPE_CHECKING, NamedTuple, TypeVar, cast
-from urllib.parse import quote
+from urllib.parse import quote, urljoin, urlsplit
 
 if TYPE_CHECKING:
     import ssl
@@ -32,6 +32,9 @@ TIMEOUT = 2.0
 SILENT, REFUSED, UNTRUSTED = "no answer", "connection refused", "untrusted certificate"
 """The errors of an answer that callers tell apart."""
 
+LOOPS = "it redirects to itself"
+"""The error of a page that no browser reaches, as if a proxy that gets plain HTTP insists on HTTPS."""
+
 CAN_KNOCK = hasattr(socket, "TCP_QUICKACK")
 """Whether this system can try a port without its application noticing."""
 
@@ -41,6 +44,7 @@ AT_ONCE = 200
 _MAX_PAGE = 65536
 _PAGE_SECONDS = 0.25
 _NO_ROUTE = b"\r\n\r\n404 page not found\n"
+_REDIRECTS = (301, 302, 303, 307, 308)
 
 Result = TypeVar("Result")
 
@@ -170,15 +174,48 @@ def _handshake(request: Request) -> Answer:
 
 
 def _get(request: Request, trust: ssl.SSLContext | None) -> Answer:
-    host = concrete_name(request.host) or (f"[{request.address}]" if ":" in request.address else request.address)
-    path, host = (quote(text, safe=string.punctuation) for text in (request.path or "/", host))
+    path, host = _path(request), _host(request)
     head = f"GET {path} HTTP/1.1\r\nHost: {host}\r\nUser-Agent: gondolier-health\r\nConnection: close\r\n\r\n"
     with _connect(request, trust) as connection:
         connection.sendall(head.encode())
         page = _read_page(connection)
-    if status := re.match(rb"HTTP/\d\.\d (\d{3})", page):
-        return Answer(status=int(status[1]), no_route=page.endswith(_NO_ROUTE))
-    return Answer("the answer is not HTTP" if page else "closed without an answer")
+    return read_answer(request, page)
+
+
+def read_answer(request: Request, page: bytes) -> Answer:
+    """What the beginning of a page means."""
+    if not (status := re.match(rb"HTTP/\d\.\d (\d{3})", page)):
+        return Answer("the answer is not HTTP" if page else "closed without an answer")
+    if int(status[1]) in _REDIRECTS and _leads_back(request, page.partition(b"\r\n\r\n")[0].decode("latin-1")):
+        return Answer(LOOPS)
+    return Answer(status=int(status[1]), no_route=page.endswith(_NO_ROUTE))
+
+
+def _leads_back(request: Request, head: str) -> bool:
+    """Whether a redirect names the very address asked for. With a new cookie, the second request may differ."""
+    location = re.search(r"(?im)^location:[ \t]*(\S+)", head)
+    if not location or re.search(r"(?im)^set-cookie:", head):
+        return False
+    asked = f"{'https' if request.tls else 'http'}://{_host(request)}:{request.port}{_path(request)}"
+    try:
+        return _place(urljoin(asked, location[1])) == _place(asked)
+    except ValueError:
+        return False
+
+
+def _place(url: str) -> tuple[object, ...]:
+    parts = urlsplit(url)
+    port = parts.port or (443 if parts.scheme == "https" else 80)
+    return parts.scheme, parts.hostname, port, parts.path or "/", parts.query
+
+
+def _host(request: Request) -> str:
+    host = concrete_name(request.host) or (f"[{request.address}]" if ":" in request.address else request.address)
+    return quote(host, safe=string.punctuation)
+
+
+def _path(request: Request) -> str:
+    return quote(request.path or "/", safe=string.punctuation)
 
 
 def _connect(request: Request, trust: ssl.SSLContext | None) -> socket.socket:

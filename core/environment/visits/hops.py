@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from core.environment.visits.backends import Backend
 from core.environment.visits.firewall import Firewall, blame, suspicion
 from core.environment.visits.route import Entrance, Route
-from core.support.visitor import REFUSED, SILENT, TIMEOUT, Answer, Request
+from core.support.visitor import LOOPS, REFUSED, SILENT, TIMEOUT, Answer, Request
 
 Answers = Mapping[Request, Sequence[Answer]]
 Servers = Mapping[int, Mapping[tuple[str, int], bool]]
@@ -105,7 +105,7 @@ class Trial:
         """The first hop that fails, with what to do; "" if all requests are served and each pod is reached."""
         if self.is_served and not self._failures():
             return self._at_next_hop()
-        hops = (self._at_entrance, self._at_next_hop, self._at_application, self._at_controller)
+        hops = (self._in_circles, self._at_entrance, self._at_next_hop, self._at_application, self._at_controller)
         return next((text for hop in hops if (text := hop())), "") or self._unexplained()
 
     def visits(self) -> Sequence[Answer]:
@@ -132,6 +132,12 @@ class Trial:
         """A pod whose page has not had its turn has only answered a knock."""
         requests = ((backend, _page(self.way.route, backend, self.patience)) for backend in self.way.backends)
         return [(backend, self.answers[page][0]) for backend, page in requests if page and page in self.answers]
+
+    def _in_circles(self) -> str:
+        if not any(answer.error == LOOPS for answer in self.visits()):
+            return ""
+        advice = "it gets plain HTTP, so turn its own redirect to HTTPS off" if self.way.route.tls else "see its logs"
+        return f"{self._noun} redirects to the very address that was asked for; {advice}"
 
     def _at_entrance(self) -> str:
         way, door, name = self.way, self._knocked(self.way.door), self.way.entrance.machine

@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import asyncio
-import re
 import time
 
 from core.simulator.machine.machine import Machine
-from core.support.visitor import REFUSED, SILENT, Answer, Request, concrete_name
+from core.support.visitor import REFUSED, SILENT, Answer, Request, concrete_name, read_answer
 
 
 class _Page(bytearray):
@@ -40,6 +39,4 @@ async def _answer(machine: Machine, request: Request) -> Answer:
             await handler(reader, page)
     except TimeoutError:
         return Answer(SILENT)
-    status = re.match(rb"HTTP/1\.1 (\d{3})", page)
-    no_route = page.endswith(b"\r\n\r\n404 page not found\n")
-    return Answer(status=int(status[1]), no_route=no_route) if status else Answer("closed without an answer")
+    return read_answer(request, bytes(page))

@@ -12,7 +12,7 @@ from core.environment.visits.firewall import Firewall, blame, parse_firewall, ri
 from core.environment.visits.hops import Trial, Way
 from core.environment.visits.pod_network import Packet, judge_packets
 from core.environment.visits.route import Backing, Entrance, Page, Route
-from core.support.visitor import REFUSED, SILENT, TIMEOUT, Answer, Request
+from core.support.visitor import LOOPS, REFUSED, SILENT, TIMEOUT, Answer, Request
 
 GATEWAY, POD, CONTROLLER = "192.0.2.1", "10.244.1.5", "10.244.2.7"
 ENTRANCE = Entrance("gateway-1", GATEWAY, GATEWAY)
@@ -75,6 +75,7 @@ def at(address: str, answer: Answer) -> Callable[[Request], Answer | None]:
         (tried(DATABASE, at(POD, Answer(REFUSED))), "its pod on kube-1 does not listen on port 8080"),
         (tried(PLAIN, at(POD, Answer(REFUSED)), oracle(ours=0, scans=5)), "its pod on kube-1 does not listen"),
         (replace(tried(PLAIN, at(POD, Answer(SILENT))), silent={"kube-1"}), "its pod is on kube-1, which does not"),
+        (tried(HOSTED, at(GATEWAY, Answer(LOOPS))), "its pod redirects to the very address that was asked for"),
         (tried(HOSTED, at(POD, Answer(status=500))), "its pod on kube-1 fails GET / (status 500)"),
         (tried(HOSTED, at(CONTROLLER, Answer(SILENT))), "gateway-1 does not reach the ingress controller on kube-2"),
         (tried(HOSTED, at(GATEWAY, Answer(status=404, no_route=True))), "the ingress controller has no route"),

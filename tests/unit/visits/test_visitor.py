@@ -18,7 +18,18 @@ import pytest
 from core.environment.visits import asking
 from core.environment.visits.certificates import expiry
 from core.environment.visits.route import Route
-from core.support.visitor import AT_ONCE, CAN_KNOCK, REFUSED, SILENT, UNTRUSTED, Answer, Request, ask
+from core.support.visitor import (
+    AT_ONCE,
+    CAN_KNOCK,
+    LOOPS,
+    REFUSED,
+    SILENT,
+    UNTRUSTED,
+    Answer,
+    Request,
+    ask,
+    read_answer,
+)
 
 HOST = "shop.example.test"
 
@@ -70,6 +81,31 @@ def test_only_an_error_of_the_server_is_no_answer(status: int, served: bool) -> 
 def test_what_is_not_http_is_no_answer(page: bytes, error: str) -> None:
     with answering(page) as (port, _):
         assert get(port).error == error
+
+
+@pytest.mark.parametrize(
+    ("headers", "served"),
+    [
+        (f"Location: https://{HOST}/", False),
+        (f"location: https://{HOST.upper()}:443", False),
+        ("Location: /", False),
+        ("Location: /\r\nSet-Cookie: seen=1", True),
+        ("Location: /login", True),
+        ("Location: /?lang=en", True),
+        (f"Location: http://{HOST}/", True),
+        (f"Location: https://www.{HOST}/", True),
+        ("Location: https://[:port/", True),
+        ("Server: a\r\n\r\nLocation: /", True),
+    ],
+)
+def test_a_redirect_to_the_same_address_serves_nobody(headers: str, served: bool) -> None:
+    page = f"HTTP/1.1 308 Permanent Redirect\r\n{headers}\r\n\r\n".encode()
+    assert read_answer(Request("192.0.2.1", 443, "/", HOST, tls=True), page).served == served
+
+
+def test_a_loop_is_named() -> None:
+    with answering(b"HTTP/1.1 302 Found\r\nLocation: /healthz\r\n\r\n") as (port, _):
+        assert get(port).error == LOOPS
 
 
 def test_a_path_stays_a_path() -> None:
