@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Annotated, Any, Self
 
 from pydantic import AfterValidator, BeforeValidator, Discriminator, Field, Tag, model_validator
@@ -15,7 +16,7 @@ DEFAULT_MODE = 0o644
 SHARED_MEMORY = "/dev/shm"
 
 MAX_FILE_BYTES = 2**20
-"""For an application's files together: what a ConfigMap or a Secret holds (kubernetes, `MaxSecretSize`)."""
+"""For an application's files together: what a Secret holds (kubernetes, `MaxSecretSize`)."""
 
 _MAX_ID = 2**31 - 1
 """Source: k8s.io/apimachinery, pkg/util/validation, `IsValidUserID`."""
@@ -29,19 +30,61 @@ _CAPABILITIES = """ALL AUDIT_CONTROL AUDIT_READ AUDIT_WRITE BLOCK_SUSPEND BPF CH
 """Those of capabilities(7). Kubernetes checks no names, so a mistyped one would silently do nothing."""
 
 
+def file_owners(files: Mapping[str, object]) -> dict[str, tuple[int, int]]:
+    """The user and group of those of an application's files that are not root's, by path."""
+    return {path: file.ids for path, file in files.items() if isinstance(file, ContainerFile) and any(file.ids)}
+
+
+def account_ids(user: str) -> list[int | None]:
+    """The ids of the user and, if there is one, the group; None for a name that only the image can resolve."""
+    return [int(part) if part.isdecimal() else 0 if part == "root" else None for part in user.split(":")]
+
+
+def _ids_in_range(user: str) -> str:
+    if any(number and number > _MAX_ID for number in account_ids(user)):
+        raise invalid_value(f"ids from 0 to {_MAX_ID}")
+    return user
+
+
+def _number_as_text(value: Any) -> Any:
+    return str(value) if type(value) is int else value
+
+
+User = Annotated[
+    str,
+    Field(pattern=rf"^{_ACCOUNT}(:{_ACCOUNT})?$", description="USER or USER:GROUP, such as 1000:1000"),
+    AfterValidator(_ids_in_range),
+    BeforeValidator(_number_as_text, str | int),
+]
+
+Owner = Annotated[
+    str,
+    Field(pattern=r"^[0-9]{1,10}(:[0-9]{1,10})?$", description="USER or USER:GROUP as numbers, such as 999"),
+    AfterValidator(_ids_in_range),
+    BeforeValidator(_number_as_text, str | int),
+]
+
+
 class ContainerFile(Declared):
-    """A file in a container; it belongs to root. `core.model.attachments.expansion` turns `source` into `content`."""
+    """A file in a container. `core.model.attachments.expansion` turns `source` into `content`."""
 
     content: Content | None = None
     source: DocumentPath | None = Field(None, description="the path of a text file, relative to the document")
     secret: FileSecret | None = Field(None, description=ALLOWED)
     mode: str = Field("0644", pattern=r"^0?[0-7]{3}$", description='permissions in octal, such as "0755"')
+    owner: Owner | None = Field(None, exclude_if=lambda owner: owner is None)
 
     @model_validator(mode="after")
     def _one_source(self) -> Self:
         if (self.content, self.source, self.secret).count(None) != 2:
             raise invalid_value("a file with one of `content`, `source` and `secret`")
         return self
+
+    @property
+    def ids(self) -> tuple[int, int]:
+        """Its user and group; root's unless `owner` names them."""
+        user, _, group = (self.owner or "0").partition(":")
+        return int(user), int(group or 0)
 
 
 FileValue = Annotated[
@@ -73,26 +116,3 @@ class Capabilities(Declared):
         if both := sorted(set(self.add) & set(self.drop)):
             raise invalid_value(f"{both[0]} in only one of `add` and `drop`")
         return self
-
-
-def account_ids(user: str) -> list[int | None]:
-    """The ids of the user and, if there is one, the group; None for a name that only the image can resolve."""
-    return [int(part) if part.isdecimal() else 0 if part == "root" else None for part in user.split(":")]
-
-
-def _ids_in_range(user: str) -> str:
-    if any(number and number > _MAX_ID for number in account_ids(user)):
-        raise invalid_value(f"ids from 0 to {_MAX_ID}")
-    return user
-
-
-def _number_as_text(value: Any) -> Any:
-    return str(value) if type(value) is int else value
-
-
-User = Annotated[
-    str,
-    Field(pattern=rf"^{_ACCOUNT}(:{_ACCOUNT})?$", description="USER or USER:GROUP, such as 1000:1000"),
-    AfterValidator(_ids_in_range),
-    BeforeValidator(_number_as_text, str | int),
-]

@@ -21,7 +21,7 @@ from core.model.schema.container import (
     Probe,
     TemporaryVolume,
 )
-from core.model.schema.container_settings import DEFAULT_MODE
+from core.model.schema.container_settings import DEFAULT_MODE, file_owners
 from core.model.schema.scope import Protocol, Scope
 from core.store.vault import MarkedSecret
 from core.support.errors import Refusal
@@ -93,7 +93,8 @@ def _file_marks(application: Application, values: Mapping[str, Value]) -> dict[s
     """What identifies each file in the digest."""
     marks = {path: value.mark for path, value in values.items() if is_file(path) and isinstance(value, MarkedSecret)}
     contents: dict[str, object] = {**application.file_texts, **marks}
-    return contents | {path: (contents[path], mode) for path, mode in application.file_modes.items()}
+    contents |= {path: (contents[path], mode) for path, mode in application.file_modes.items()}
+    return contents | {path: (contents[path], ids) for path, ids in file_owners(application.files).items()}
 
 
 def _process(application: Application) -> Configuration:
@@ -118,13 +119,14 @@ def archive(application: Application, values: Mapping[str, Value]) -> bytes:
     """The application's files as a tar archive for a container's root directory."""
     secrets = {path: value.data for path, value in values.items() if is_file(path) and isinstance(value, MarkedSecret)}
     files = {path: text.encode() for path, text in application.file_texts.items()} | secrets
-    packed = io.BytesIO()
+    packed, owners = io.BytesIO(), file_owners(application.files)
     with tarfile.open(fileobj=packed, mode="w") as tar:
         for directory in _writable_directories(application):
             tar.addfile(directory)
         for path, content in sorted(files.items()):
             entry = tarfile.TarInfo(path.lstrip("/"))
             entry.size, entry.mode = len(content), application.file_modes.get(path, DEFAULT_MODE)
+            entry.uid, entry.gid = owners.get(path, (0, 0))
             tar.addfile(entry, io.BytesIO(content))
     return packed.getvalue()
 

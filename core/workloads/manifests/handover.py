@@ -166,7 +166,7 @@ def _application_objects(pod: str, application: Application, *, shared: bool) ->
     if application.secret_files or any(not isinstance(value, str) for value in application.env.values()):
         yield "Secret", secret_name(pod, name), labels
     if application.file_texts:
-        yield "ConfigMap", files_name(pod, name), labels
+        yield "Secret", files_name(pod, name), labels
     for port in application.ports:
         for host in (*port.hosts, *port.redirected):
             yield "Ingress", ingress_name(pod, name, port, host), labels | {SCOPE: INGRESS}

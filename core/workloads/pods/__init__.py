@@ -1,4 +1,4 @@
-"""Deploys a KubernetesPod: its workload, Services, claims, Secrets, ConfigMaps and published ports.
+"""Deploys a KubernetesPod: its workload, Services, claims, Secrets and published ports.
 
 `steps` is the entry point and `rendering` builds the objects without I/O; raw manifests belong in `manifests`.
 """

@@ -104,8 +104,9 @@ def _mount(mount: Object, sources: dict[str, Object]) -> str:
     source = sources[mount["name"]]
     if "subPath" in mount and (files := source.get("configMap") or source.get("secret")):
         modes = (item["mode"] for item in files.get("items", ()) if "mode" in item and item["key"] == mount["subPath"])
-        described = f"  {'secret ' if 'secret' in source else ''}file {mount['mountPath']}"
-        return described + "".join(f" with mode {mode:04o}" for mode in modes)
+        return f"  file {mount['mountPath']}" + "".join(f" with mode {mode:04o}" for mode in modes)
+    if "subPath" in mount and "emptyDir" in source:
+        return f"  file {mount['mountPath']} with an owner"
     if size := source.get("emptyDir", {}).get("sizeLimit"):
         return f"  shared memory {size}"
     if "hostPath" in source:

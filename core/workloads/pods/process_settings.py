@@ -1,18 +1,22 @@
-"""The parts of a pod's manifest for its pool, and for its applications' users, capabilities and time to stop."""
+"""The parts of a pod's manifest for its pool, and for its applications' users, owners of files, and time to stop."""
 
 from __future__ import annotations
 
+import shlex
 from copy import deepcopy
 from typing import Any
 
 from core.model.schema.container import Application
-from core.model.schema.container_settings import account_ids
+from core.model.schema.container_settings import account_ids, file_owners
 from core.model.schema.node_groups import POOL_LABEL, pool_scheduling
 from core.model.schema.pod import KubernetesPod
 from core.workloads.tenant import Tenant
+from core.workloads.variable_expansion import escape_for_kubelet
 
 DEFAULT_GRACE_PERIOD = 30
 """Kubernetes' `DefaultTerminationGracePeriodSeconds`."""
+
+_COPYING = "/gondolier-files"
 
 
 def security_context(application: Application) -> dict[str, Any]:
@@ -22,6 +26,29 @@ def security_context(application: Application) -> dict[str, Any]:
     if capabilities := {name: list(names) for name, names in application.capabilities if names}:
         context["capabilities"] = capabilities
     return context | ({"privileged": True} if application.privileged else {})
+
+
+def give_files_to_owners(application: Application, container: dict[str, Any], spec: dict[str, Any], name: str) -> None:
+    """Have the container mount copies of the files with an `owner`, because those of a Secret belong to root.
+
+    An init container of its own image makes them in a volume in memory. Both have this `name`, and are added to `spec`.
+    """
+    owners = file_owners(application.files)
+    if not (mounts := [mount for mount in container.get("volumeMounts", ()) if mount["mountPath"] in owners]):
+        return
+    script = " && ".join(_copy_command(mount, name, *owners[mount["mountPath"]]) for mount in mounts)
+    volumes = sorted({name, *(mount["name"] for mount in mounts)})
+    copier = {"name": name, "image": container["image"], "command": ["sh", "-c", escape_for_kubelet(script)]}
+    copier["volumeMounts"] = [{"name": volume, "mountPath": f"{_COPYING}/{volume}"} for volume in volumes]
+    spec["initContainers"].append(copier | {"securityContext": {"runAsUser": 0}})
+    spec["volumes"].append({"name": name, "emptyDir": {"medium": "Memory"}})
+    for mount in mounts:
+        mount["name"] = name
+
+
+def _copy_command(mount: dict[str, Any], volume: str, user: int, group: int) -> str:
+    original, copy = (shlex.quote(f"{_COPYING}/{each}/{mount['subPath']}") for each in (mount["name"], volume))
+    return f"cp -pL {original} {copy} && chown {user}:{group} {copy}"
 
 
 def grace_period(pod: KubernetesPod) -> int:

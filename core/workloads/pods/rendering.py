@@ -33,7 +33,7 @@ from core.model.schema.image_names import with_registry
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.scope import Protocol, Scope
 from core.store.vault import MarkedSecret
-from core.workloads.pods.process_settings import pod_settings, security_context
+from core.workloads.pods.process_settings import give_files_to_owners, pod_settings, security_context
 from core.workloads.pods.scheduling import on_one_machine, with_patience, with_scheduling_rules
 from core.workloads.tenant import APPLICATION, SOLE_TENANT, Tenant
 from core.workloads.variable_expansion import escape_for_kubelet, expand_probe_argument, sort_by_dependency
@@ -76,7 +76,7 @@ def workload_manifest(
             manifest["spec"] = {"selector": tenant.replica_labels(pod.name), "template": template}
         case "Deployment":
             manifest["spec"] = {"selector": {"matchLabels": tenant.replica_labels(pod.name)}, "template": template}
-    # Pods do not restart when a Secret or ConfigMap changes, so these digests change their template.
+    # Pods do not restart when a Secret changes, so these digests change their template.
     digests = {SECRETS: _secrets_digest(variables), FILES: _files_digest(pod)}
     manifest["metadata"]["annotations"] = {key: digest for key, digest in digests.items() if digest}
     manifest = with_digest(manifest)
@@ -166,6 +166,8 @@ def _pod_spec(pod: KubernetesPod, variables: Variables, tenant: Tenant) -> Manif
     }
     if any(with_registry(application.image).startswith(tenant.private_images) for application in pod.applications):
         spec["imagePullSecrets"] = [{"name": tenant.pull_secret}]
+    for application, container in zip(pod.applications, spec["containers"], strict=True):
+        give_files_to_owners(application, container, parts, volume_name(application.name, "owned"))
     return spec | {key: value for key, value in parts.items() if value} | pod_settings(pod, tenant)
 
 
@@ -186,7 +188,7 @@ def _own_volumes(pod: str, application: Application) -> Iterator[Manifest]:
     name = application.name
     if texts := application.file_texts:
         items = {"items": _items(application, texts)} if application.file_modes.keys() & texts else {}
-        yield {"name": volume_name(name, "files"), "configMap": {"name": files_name(pod, name), **items}}
+        yield {"name": volume_name(name, "files"), "secret": {"secretName": files_name(pod, name), **items}}
     if application.secret_files:
         secret = {"secretName": secret_name(pod, name), "items": _items(application, application.secret_files)}
         yield {"name": volume_name(name, "secrets"), "secret": secret}
@@ -280,11 +282,12 @@ def secret_manifest(
     name = secret_name(pod.name, application.name)
     manifest = _base_manifest("v1", "Secret", name, _application_labels(pod, application, tenant), tenant)
     manifest["metadata"]["annotations"] = {DIGEST: _secrets_digest({application.name: secrets})}
-    manifest["data"] = {
-        file_key(name) if is_file(name) else name: base64.b64encode(value.data).decode()
-        for name, value in secrets.items()
-    }
+    manifest["data"] = {file_key(key) if is_file(key) else key: _base64(value.data) for key, value in secrets.items()}
     return manifest
+
+
+def _base64(data: bytes) -> str:
+    return base64.b64encode(data).decode()
 
 
 def _application_labels(pod: KubernetesPod, application: Application, tenant: Tenant) -> dict[str, str]:
@@ -303,22 +306,22 @@ def _secrets_digest(variables: Variables) -> str:
 
 
 def file_key(path: str) -> str:
-    """A file's key in its ConfigMap, where keys cannot have slashes."""
+    """A file's key in its Secret, where keys cannot have slashes."""
     return _shorten(_INVALID_IN_KEY.sub("-", PurePosixPath(path).name), path)
 
 
 def files_name(pod: str, application: str) -> str:
-    """The name of the ConfigMap with an application's files."""
-    return service_name(pod, f"{application}-files", unique=False)
+    """The name of the Secret with the texts of an application's files; no application's `secret_name` has its hash."""
+    return _shorten(f"{pod}-{application}-files", f"{pod}/{application}/files")
 
 
 def files_manifest(pod: KubernetesPod, application: Application, tenant: Tenant = SOLE_TENANT) -> Manifest | None:
-    """The ConfigMap with an application's files, None if it has none."""
+    """The texts of an application's files, or None. They often have passwords, and viewers may read a ConfigMap."""
     if not application.file_texts:
         return None
     name = files_name(pod.name, application.name)
-    manifest = _base_manifest("v1", "ConfigMap", name, _application_labels(pod, application, tenant), tenant)
-    manifest["data"] = {file_key(path): text for path, text in application.file_texts.items()}
+    manifest = _base_manifest("v1", "Secret", name, _application_labels(pod, application, tenant), tenant)
+    manifest["data"] = {file_key(path): _base64(text.encode()) for path, text in application.file_texts.items()}
     return with_digest(manifest)
 
 

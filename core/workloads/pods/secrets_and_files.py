@@ -1,4 +1,4 @@
-"""Compares the Secrets and ConfigMaps of a pod's applications with the declaration, and updates them."""
+"""Compares the Secrets of a pod's applications with the declaration, and updates them."""
 
 from __future__ import annotations
 
@@ -24,6 +24,7 @@ from core.workloads.pods.rendering import (
 from core.workloads.tenant import APPLICATION, ID, Labels
 
 RESOURCES = {"Secret": "secrets", "ConfigMap": "configmaps"}
+"""No ConfigMap is declared; one in which an earlier release has left files is removed."""
 
 Key = tuple[str, str]
 """Kind and name of an object."""
@@ -37,7 +38,7 @@ class SecretsAndFiles:
         self._pod = pod
 
     async def check_names(self) -> None:
-        """Raise `Refusal` if a foreign object has the name of one of the pod's Secrets or ConfigMaps."""
+        """Raise `Refusal` if a foreign object has the name of one of the pod's Secrets."""
         if not self._context.exists():
             return
         cluster, live = await self._context.cluster(), await self._live()
@@ -129,12 +130,12 @@ class SecretsAndFiles:
 
 
 def _names(pod: KubernetesPod) -> Iterator[Key]:
-    """The names that the pod's Secrets and ConfigMaps may have; which variables are secret may not be known yet."""
+    """The names that the pod's Secrets may have; which variables are secret may not be known yet."""
     for application in pod.applications:
         if application.env or application.secret_files:
             yield "Secret", secret_name(pod.name, application.name)
         if application.file_texts:
-            yield "ConfigMap", files_name(pod.name, application.name)
+            yield "Secret", files_name(pod.name, application.name)
 
 
 def _differs(desired: Manifest, live: AnyRow | None) -> bool:
@@ -143,5 +144,4 @@ def _differs(desired: Manifest, live: AnyRow | None) -> bool:
 
 def _change(desired: Manifest, live: AnyRow | None) -> Change:
     subject = f"{desired['kind']} {desired['metadata']['name']}"
-    is_secret = desired["kind"] == "Secret"
-    return Change("create" if live is None else "update", subject, after=", ".join(desired["data"]), secret=is_secret)
+    return Change("create" if live is None else "update", subject, after=", ".join(desired["data"]), secret=True)

@@ -45,7 +45,7 @@ HARMLESS = {
     "KubernetesPod": "name cluster labels pool",
     "Application": "after name image build load catalogue parameters entrypoint command env volumes files user "
     "working_directory shared_memory",
-    "ContainerFile": "content source mode",
+    "ContainerFile": "content source mode owner",
     "Capabilities": "add drop",
     "Job": "name entrypoint command schedule",
     "ImageBuild": "context dockerfile target args",

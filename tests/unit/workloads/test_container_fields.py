@@ -5,6 +5,8 @@ from __future__ import annotations
 import base64
 import io
 import json
+import os
+import subprocess
 import tarfile
 from pathlib import Path
 from typing import Any
@@ -20,8 +22,10 @@ from core.store.vault import Vault
 from core.support.errors import Refusal
 from core.workloads.docker.configuration import Placement, archive, container_configuration
 from core.workloads.docker.labels import LISTENS, Owner
+from core.workloads.jobs.runs import Launch
+from core.workloads.pods.jobs.manifests import job_manifest
 from core.workloads.pods.plan_summary import summarise_object
-from core.workloads.pods.rendering import port_to_await, secret_manifest, workload_manifest
+from core.workloads.pods.rendering import files_manifest, port_to_await, secret_manifest, workload_manifest
 from core.workloads.tenant import Tenant
 from core.workloads.variables import Resolver, Value, ValueSources
 
@@ -101,10 +105,44 @@ def test_a_secret_file_arrives_byte_for_byte_with_its_mode(tmp_path: Path) -> No
     assert secret_names(parse(declared)) == [f"file:{key}"]
     (encoded,) = (secret_manifest(pod, pod.applications[0], values) or {})["data"].values()
     assert base64.b64decode(encoded) == content
-    assert "secret file /run/key with mode 0400" in summarise_object(workload_manifest(pod, {"site": values}))
+    assert "file /run/key with mode 0400" in summarise_object(workload_manifest(pod, {"site": values}))
     with tarfile.open(fileobj=io.BytesIO(archive(pod.applications[0], values))) as packed:
         assert {member.name: member.mode for member in packed} == {"etc/plain": 0o644, "run/key": 0o400}
         assert (packed.extractfile("run/key") or io.BytesIO()).read() == content
+
+
+def test_no_text_of_a_file_is_where_viewers_read() -> None:
+    (pod,) = parse(text({"files": {"/etc/redis.conf": "user default on >made-up"}})).pods()
+    stored = files_manifest(pod, pod.applications[0]) or {}
+    (volume,) = (workload_manifest(pod, {"site": {}}) or {})["spec"]["template"]["spec"]["volumes"]
+    assert (stored["kind"], volume["secret"]["secretName"]) == ("Secret", stored["metadata"]["name"])
+    assert list(map(base64.b64decode, stored["data"].values())) == [b"user default on >made-up"]
+
+
+def test_a_file_of_a_container_has_its_owner() -> None:
+    files = {"/key": {"content": "a", "mode": "0600", "owner": "70:71"}, "/plain": "b"}
+    (site,) = parse(text({}, {"files": files})).hosts()[0].applications
+    with tarfile.open(fileobj=io.BytesIO(archive(site, {}))) as packed:
+        assert {each.name: (each.uid, each.gid) for each in packed} == {"key": (70, 71), "plain": (0, 0)}
+
+
+def test_a_pod_and_its_jobs_mount_a_copy_of_a_file_with_an_owner(tmp_path: Path) -> None:
+    ids = (os.getuid() or 70, os.getgid())
+    (pod,) = parse(text({"files": {"/key": {"content": "a", "mode": "0600", "owner": "{}:{}".format(*ids)}}})).pods()
+    workload = workload_manifest(pod, {"site": {}}) or {}
+    job = job_manifest(Tenant(), "web", Launch("site", "a", (), ("true",), 60, ""), workload, 1)
+    spec = job["spec"]["template"]["spec"]
+    (copier,), (mount,) = spec["initContainers"], spec["containers"][0]["volumeMounts"]
+    for volume in spec["volumes"]:
+        (folder := tmp_path / volume["name"]).mkdir()
+        for item in volume.get("secret", {}).get("items", ()):
+            # A kubelet links each key into a hidden folder.
+            (folder / "..data").touch(item["mode"])
+            (folder / item["path"]).symlink_to("..data")
+    subprocess.run([word.replace("/gondolier-files", str(tmp_path)) for word in copier["command"]], check=True)
+    copy = (tmp_path / mount["name"] / mount["subPath"]).lstat()
+    assert (copy.st_uid, copy.st_gid, copy.st_mode) == (*ids, 0o100600)
+    assert "file /key with an owner" in summarise_object(workload)
 
 
 @pytest.mark.parametrize(("user", "entries"), [(None, {}), ("70", {"own": (70, 0o755), "tmp": (0, 0o777)})])

@@ -170,7 +170,7 @@ TAKEN: dict[str, tuple[str, Operation]] = {
     "ReplicationController web": (f"{CONTROLLERS}/web", CONTROLLED),
     "Pod web": (f"{PODS}/web", deploying(declare(web(replicas=0)))),
     f"Secret {secret_name('web', 'site')}": (f"{SECRETS}/{secret_name('web', 'site')}", DEPLOYED),
-    f"ConfigMap {files_name('web', 'site')}": (f"{CONFIG_MAPS}/{files_name('web', 'site')}", DEPLOYED),
+    f"Secret {files_name('web', 'site')}": (f"{SECRETS}/{files_name('web', 'site')}", DEPLOYED),
     "PersistentVolumeClaim data": (f"{CLAIMS}/data", DEPLOYED),
     f"PersistentVolume {local_volume_name('data')}": (
         f"/api/v1/persistentvolumes/{local_volume_name('data')}",

@@ -49,7 +49,7 @@ _KILLED, _BIND = 137, 4096
 _PYTHON = (sys.executable, "-I", "-S", "-c")
 _WRITE_FILES = """\
 import json, os, sys
-files, modes = json.load(sys.stdin)
+files, modes, owners = json.load(sys.stdin)
 os.chroot(".")
 for path, text in files.items():
     os.makedirs(os.path.dirname(path), exist_ok=True)
@@ -57,6 +57,8 @@ for path, text in files.items():
         file.write(text.encode(errors="surrogateescape"))
     if path in modes:
         os.chmod(path, modes[path])
+    if path in owners:
+        os.chown(path, *owners[path])
 """
 """Runs in an image's root, so that its links do not lead to the machine's files."""
 
@@ -116,7 +118,8 @@ class Scene:
         root = self._overlay(":".join(original.layers), original.store)
         declared = original.container.declared
         if files := declared.get("files", {}) | self._secret_files(original):
-            run(*_PYTHON, _WRITE_FILES, cwd=root, stdin=json.dumps([files, declared.get("file_modes", {})]))
+            rights = (declared.get(name, {}) for name in ("file_modes", "file_owners"))
+            run(*_PYTHON, _WRITE_FILES, cwd=root, stdin=json.dumps([files, *rights]))
         return root
 
     def _secret_files(self, original: Original) -> dict[str, str]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from core.model.schema.container import Application, CommandProbe, HostPathVolume, HttpProbe, Probe
+from core.model.schema.container_settings import file_owners
 from core.model.schema.docker_host import DockerStandaloneHost
 
 
@@ -24,6 +25,7 @@ def _described(application: Application) -> dict[str, Any]:
         "files": application.file_texts,
         "secret_files": list(application.secret_files),
         "file_modes": application.file_modes,
+        "file_owners": file_owners(application.files),
     } | {key: _probe(probe) for key, probe in probes.items() if probe}
 
 

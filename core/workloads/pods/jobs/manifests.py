@@ -91,10 +91,13 @@ def _job(tenant: Tenant, pod: str, launch: Launch, workload: Manifest) -> Manife
 def _pod_spec(spec: Manifest, launch: Launch) -> Manifest:
     """The pod with one application only, and with what that mounts. Raises `KeyError` if it lacks the application."""
     container = {container["name"]: container for container in spec["containers"]}[launch.application]
-    mounted = _mounted(container)
+    # All containers of a bare pod have the mount of its token.
+    own = _mounted(container).difference(*(_mounted(each) for each in spec["containers"] if each is not container))
+    first = [each for each in spec.get("initContainers", ()) if _mounted(each) & own]
+    mounted = _mounted(container).union(*map(_mounted, first))
     return _without(spec, _OF_PLACEMENT) | {
         "containers": [_container(container, launch)],
-        "initContainers": [each for each in spec.get("initContainers", ()) if _mounted(each) <= mounted],
+        "initContainers": first,
         "volumes": [volume for volume in spec.get("volumes", ()) if volume["name"] in mounted],
         "restartPolicy": "Never",
         "activeDeadlineSeconds": launch.timeout,
