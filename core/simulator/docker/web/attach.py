@@ -34,7 +34,9 @@ class _HalfOpen(asyncio.Protocol):
 
 
 def begin_work(target: Engine, record: Container) -> None:
-    """Carry out the command of a job that has just started."""
+    """Carry out the command of a job that has just started, or the entry point of a database."""
+    if not is_one_off(record.labels) and (server := context_of(target, record).server):
+        server.initialize()
     if is_one_off(record.labels) and not reads_input(program_of(record)):
         result = carry_out(context_of(target, record))
         target.lifecycle.record_result(record, result.out, result.status)

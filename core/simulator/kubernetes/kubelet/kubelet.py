@@ -25,7 +25,7 @@ from core.simulator.kubernetes.kubelet.node import NodeFacts
 from core.simulator.kubernetes.kubelet.one_off import carry_out, ending, is_one_off, reads_input
 from core.simulator.kubernetes.kubelet.pace import Pace
 from core.simulator.kubernetes.kubelet.resume import resume
-from core.simulator.kubernetes.kubelet.runs import NEVER, ContainerRun, PodRun, container_id
+from core.simulator.kubernetes.kubelet.runs import NEVER, ContainerRun, Given, PodRun, container_id
 from core.simulator.kubernetes.kubelet.shell import ContainerContext
 from core.simulator.kubernetes.kubelet.status import pod_status
 from core.simulator.kubernetes.kubelet.variables import as_started
@@ -299,10 +299,20 @@ class Kubelet:
         if run.stage == "done":
             self._finish(run)
             return
+        self._begin_containers(run, pod)
         self._begin_work(run, pod)
         limit_to_deadline(run, pod, self)
         self._update_status(run, pod)
         self._schedule(run)
+
+    def _begin_containers(self, run: PodRun, pod: Object) -> None:
+        """Give their variables to the containers that have just started, and run the entry points of databases."""
+        for container in run.containers:
+            if container.state == "running" and container.given is None and _has_inputs(pod, container.name):
+                context = self.context_of(run, pod, container.name)
+                container.given = Given(context.container, context.single_files())
+                if context.server and not is_one_off(pod["metadata"].get("labels")):
+                    context.server.initialize()
 
     def _begin_work(self, run: PodRun, pod: Object) -> None:
         """Carry out the command of a job that has just started."""
@@ -321,7 +331,9 @@ class Kubelet:
         attempt = next((each.attempt for each in run.containers if each.name == container), 0)
         anonymous = anonymous_mounts(spec, container_id(run.uid, container, attempt))
         mounts = Mounts(self.disk, [*mounts_of(pod, spec, objects), *anonymous])
-        return ContainerContext(pod, as_started(pod, spec, objects), run.ip, objects, self.fleet.clock, mounts=mounts)
+        given = next((each.given for each in run.containers if each.name == container), None)
+        spec, files = (given.container, given.files) if given else (as_started(pod, spec, objects), {})
+        return ContainerContext(pod, spec, run.ip, objects, self.fleet.clock, mounts=mounts, fixed_files=files)
 
     def apply_deadline(self, run: PodRun) -> None:
         """Follow a pod's deadline, which may have been shortened."""
@@ -355,3 +367,8 @@ class Kubelet:
         image = spec_of(pod, container.name)["image"] if pod is not None else ""
         id = container_id(run.uid, container.name, container.attempt)
         return RunningContainer(id, container.name, run.key, run.uid, container.attempt, container.started, image)
+
+
+def _has_inputs(pod: Object, container: str) -> bool:
+    spec = spec_of(pod, container)
+    return any(spec.get(part) for part in ("env", "envFrom", "volumeMounts"))

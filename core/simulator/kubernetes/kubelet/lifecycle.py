@@ -239,7 +239,7 @@ def _start(run: PodRun, container: ContainerRun, spec: Object, pod: Object, cont
     container.started, container.pulls, container.failures, container.ready = context.now, 0, 0, False
     once = pod["spec"].get("restartPolicy", "Always") != "Always"
     seconds, container.exit_code = images.lifetime(spec, once=once, init=container.kind == "init")
-    container.exit_reason = ""
+    container.exit_reason, container.given = "", None
     if (status := context.crash(run.key)) is not None:
         seconds, container.exit_code, container.exit_reason = context.pace.short_delay, status, crash_reason(status)
     container.exits = context.now + max(seconds, context.pace.start)

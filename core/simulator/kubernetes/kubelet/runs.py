@@ -7,7 +7,7 @@ import math
 from dataclasses import dataclass, field
 from typing import Literal
 
-from core.simulator.kubernetes.unstructured import Key
+from core.simulator.kubernetes.unstructured import Key, Object
 
 NEVER = math.inf
 
@@ -26,6 +26,14 @@ class Ended:
     started: float
     finished: float
     attempt: int
+
+
+@dataclass(frozen=True, slots=True)
+class Given:
+    """The specification and the files that a container has got at its start; later changes of Secrets pass it by."""
+
+    container: Object
+    files: dict[str, str]
 
 
 @dataclass(slots=True)
@@ -58,6 +66,7 @@ class ContainerRun:
     crashes: int = 0
     output: str | None = None
     """What the command of a job has printed."""
+    given: Given | None = None
 
     @property
     def next(self) -> float:

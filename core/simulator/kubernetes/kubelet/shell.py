@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from core.simulator.errors import MachineError
 from core.simulator.kubernetes.errors import ApiError
 from core.simulator.kubernetes.hooks import Streams
+from core.simulator.kubernetes.kubelet.databases import SERVERS, Server
 from core.simulator.kubernetes.kubelet.images import has_shell, short_name
 from core.simulator.kubernetes.kubelet.mounts import Mounts
 from core.simulator.kubernetes.objects import Objects
@@ -33,6 +34,7 @@ _DIRECTORIES = (
     "usr",
     "var",
 )
+_WITH_PASSWORD = "IFS= read -r secret; IFS= read -r sql;"
 _WELCOME = "This container is simulated. Available commands: hostname, env, cat, ls and a few more.\n"
 
 
@@ -46,6 +48,7 @@ class ContainerContext:
     objects: Objects
     clock: Callable[[], float]
     mounts: Mounts = field(default=Mounts(), kw_only=True)
+    fixed_files: Mapping[str, str] = field(default_factory=dict, kw_only=True)
 
     @property
     def host(self) -> str:
@@ -67,7 +70,18 @@ class ContainerContext:
             "/etc/os-release": f'PRETTY_NAME="{short_name(self.container["image"])} (simulated)"\n',
             "/etc/resolv.conf": f"search {self._namespace}.svc.cluster.local svc.cluster.local cluster.local\n",
         }
-        return built_in.get(path) or dict(self._mounted()).get(path)
+        return built_in.get(path) or self.fixed_files.get(path) or dict(self._mounted()).get(path)
+
+    def single_files(self) -> dict[str, str]:
+        """The files that are mounted with a `subPath`; a running container never sees them change."""
+        paths = {mount["mountPath"] for mount in self.container.get("volumeMounts") or ()}
+        return {path: content for path, content in self._mounted() if path in paths}
+
+    @property
+    def server(self) -> Server | None:
+        """The database that the container runs, if any."""
+        image = self.container["image"]
+        return Server(image, self.environment(), self.file, self.mounts) if short_name(image) in SERVERS else None
 
     @property
     def _namespace(self) -> str:
@@ -117,11 +131,22 @@ async def serve(context: ContainerContext, command: Sequence[str], streams: Stre
         async for piece in streams.stdin:
             await streams.stdout(piece)
         return 0
-    result = run(context, command)
+    is_client = name in _SHELLS and "".join(command[2:3]).startswith(_WITH_PASSWORD)
+    result = await _run_client(context, command[4:], streams) if is_client else run(context, command)
     if result is None:
         raise _no_program(command[0], " (simulated containers have few programs)")
     await _write(streams, result)
     return result.status
+
+
+async def _run_client(context: ContainerContext, words: Sequence[str], streams: Streams) -> CommandResult:
+    """The script that reads a password for a variable, and a line of SQL for a database's client."""
+    lines = _read_lines(streams)
+    escaped, sql = await anext(lines), await anext(lines)
+    password = bytes(int(number, 8) for number in escaped.split("\\0")[1:]).decode()
+    outcome = context.server.client(words[1:], {words[0]: password}, sql) if context.server else None
+    status, text = outcome or (127, f"sh: 1: {words[1]}: not found\n")
+    return CommandResult(status, "", text) if status else CommandResult(0, text)
 
 
 def _no_program(name: str, note: str = "") -> ApiError:
@@ -271,6 +296,13 @@ def _environment(context: ContainerContext, arguments: list[str]) -> CommandResu
     return CommandResult(0, "".join(f"{name}={value}\n" for name, value in context.environment().items()))
 
 
+def _printenv(context: ContainerContext, names: list[str]) -> CommandResult:
+    if not names:
+        return _environment(context, names)
+    values = [context.environment().get(name) for name in names]
+    return CommandResult(int(None in values), "".join(f"{value}\n" for value in values if value is not None))
+
+
 _COMMANDS: Mapping[str, Callable[[ContainerContext, list[str]], CommandResult]] = {
     "cat": _cat,
     "date": lambda context, arguments: CommandResult(0, f"{format_time(context.clock())}\n"),
@@ -282,7 +314,7 @@ _COMMANDS: Mapping[str, Callable[[ContainerContext, list[str]], CommandResult]] 
     "id": lambda context, arguments: CommandResult(0, "uid=0(root) gid=0(root) groups=0(root)\n"),
     "ls": _ls,
     "mkdir": _mkdir,
-    "printenv": _environment,
+    "printenv": _printenv,
     "ps": _ps,
     "pwd": lambda context, arguments: CommandResult(0, "/\n"),
     "rm": _rm,
