@@ -7,6 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
+from core.engine.consent import Consent
 from core.kube.client.api import Cluster
 from core.workloads.pods.rendering import secret_name
 from tests.simulator.lab import Lab
@@ -134,8 +135,10 @@ async def between_manifest_and_pod(stage: Stage) -> None:
 async def password_follows_claim(stage: Stage) -> None:
     await stage.deploy(database("old"))
     password, before = await stage.password("old"), await stage.uids(claim("pages"))
-    assert "the data in pages is kept" in (await stage.plan(database("new", "main", "empty")))[2]
-    await stage.deploy(database("new", "main", "empty"))
+    _, [loss], advice = await stage.plan(database("new", "main", "empty"))
+    assert loss.endswith("/pages:unused") and "the data in pages is kept" in advice
+    consent = Consent(frozenset({f"{stage.name}/{loss}"}))
+    assert (await stage.lab.backend.foreground.deploy(stage.lab.environment, stage.lab.report, consent=consent)).good
     assert await stage.password("new", "main") != password
     await stage.deploy(database("new", "main"))
     assert (await stage.password("new", "main"), await stage.uids(claim("pages"))) == (password, before)

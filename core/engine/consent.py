@@ -19,6 +19,11 @@ WRITES_SINCE = "writes since"
 ANONYMOUS = "anonymous volume"
 """Begins the text of the loss of such a volume, which always needs consent too: no document shows that it is there."""
 
+PASSWORD, LEFT_BEHIND = "the password", "data left behind"
+"""Begin the texts of a login that would fail, and of a database that would start empty; no document shows these."""
+
+_ALWAYS_ASKED = (ANONYMOUS, PASSWORD, LEFT_BEHIND)
+
 
 class NotAccepted(Refusal):
     """Something would be lost permanently, and the user has not accepted that."""
@@ -40,13 +45,13 @@ class Consent:
 
     def missing(self, losses: Sequence[Loss]) -> list[Loss]:
         """The losses that are not allowed; accepting a loss by name also accepts the losses nested in it."""
-        asked = losses if self.needed else [loss for loss in losses if loss.text.startswith(ANONYMOUS)]
+        asked = losses if self.needed else [loss for loss in losses if loss.text.startswith(_ALWAYS_ASKED)]
         accepted = [loss for loss in (*self.planned, *losses) if loss.name in self.names]
         return [loss for loss in asked if loss.name not in self.names and not _is_nested(loss, accepted)]
 
 
 CONSENT_NOT_REQUIRED = Consent()
-"""Every loss is allowed, except that of an anonymous volume."""
+"""Every loss is allowed, except those that always need consent."""
 
 
 def unique_losses(losses: Iterable[Loss]) -> list[Loss]:

@@ -21,6 +21,11 @@ def read_secret(reference: SecretReference) -> str:
         source, data = f"variable {reference.env}", _variable(reference.env)
     else:
         source, data = str(reference.file), _content(str(reference.file))
+    return secret_text(data, source)
+
+
+def secret_text(data: bytes, source: str) -> str:
+    """The text of a secret that has been read. Raises `Refusal` as `read_secret` does."""
     # The source is in the middle of the message, because reports would hide "password: …" as a secret.
     try:
         text = decode_text(data).rstrip("\n")

@@ -24,6 +24,9 @@ _MARK_LENGTH = 16
 _CLAIMS = "by.claim"
 """The directory of the credentials that belong to claims; no component can have this name."""
 
+_NOTES = "of.data"
+"""The directory of what is known about the passwords in databases."""
+
 UNMARKED = "to be made"
 """The mark of all secrets before the environment's key for marks exists."""
 
@@ -84,6 +87,21 @@ class Vault:
         """Store the credential of a claim's data; an existing one is not overwritten."""
         if self.find_for_claim(scope, claim, variable) is None:
             write_private(self._file(f"{_CLAIMS}/{scope}", claim, variable), secret.text.encode())
+
+    def note(self, name: str) -> bytes | None:
+        return self._content(self.directory / _NOTES / name)
+
+    def write_note(self, name: str, content: bytes) -> None:
+        write_private(self.directory / _NOTES / name, content)
+
+    def holders(self, variable: str) -> list[tuple[str, str]]:
+        """The components and applications for which a variable was ever generated."""
+        files = (file for file in self.directory.glob(f"*/*/{variable}") if file.is_file())
+        return sorted((file.parts[-3], file.parts[-2]) for file in files if file.parts[-3] not in (_CLAIMS, _NOTES))
+
+    def scopes_with(self, claim: str, variable: str) -> list[str]:
+        """The clusters and Docker hosts that have a credential for a claim of this name."""
+        return sorted(file.parts[-3] for file in self.directory.glob(f"{_CLAIMS}/*/{claim}/{variable}"))
 
     def read(self, reference: SecretReference) -> MarkedSecret:
         """Read one of the operator's secrets.

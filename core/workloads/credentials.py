@@ -5,8 +5,9 @@ A database reads its password from a variable only when it initializes its data 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from itertools import islice
 
 from core.model.ports.connections import ApplicationHost, application_hosts, scope_id
 from core.model.schema.container import Application
@@ -15,8 +16,16 @@ from core.model.schema.docker_host import DockerStandaloneHost
 from core.model.schema.env_values import GeneratedValue
 from core.store.vault import MarkedSecret, Vault
 
-PreviousDocuments = Callable[[], Iterable[Declaration]]
-"""The expanded documents of earlier deployments; the one most likely to describe the data comes first."""
+PreviousDocuments = Callable[[Sequence[str]], Iterable[Declaration]]
+"""The expanded documents of earlier deployments that have all these names; the one most likely to describe the data
+comes first. Each is parsed only when it is asked for, and those that differ only in values are left out."""
+
+_LAST_DOCUMENTS = 3
+"""So many documents with an application's name say which claims it had, however long the history is."""
+
+
+def no_documents(names: Sequence[str]) -> Iterable[Declaration]:
+    return ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,7 +67,9 @@ class Credential:
 
     def _previous_credentials(self, claim: str) -> Iterator[MarkedSecret | None]:
         """Candidates for a claim that predates per-claim credentials, or whose host was renamed."""
-        for document in self.previous_documents():
+        hosts = [(scope,) for scope in self.vault.scopes_with(claim, self.variable)]
+        names = (*hosts, *self.vault.holders(self.variable))
+        for document in (each for name in names for each in islice(self.previous_documents(name), _LAST_DOCUMENTS)):
             for host, application in self._claim_users(document, claim):
                 if self._is_same_scope(host):
                     yield self.vault.find_for_claim(scope_id(host), claim, self.variable)

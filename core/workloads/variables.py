@@ -14,7 +14,7 @@ from core.model.schema.env_values import ConnectionValue, EnvValue, GeneratedVal
 from core.model.schema.pod import KubernetesPod
 from core.store.vault import UNMARKED, MarkedSecret, Vault
 from core.support.errors import Refusal, Unknown
-from core.workloads.credentials import Credential, PreviousDocuments
+from core.workloads.credentials import Credential, PreviousDocuments, no_documents
 
 Value = str | MarkedSecret
 Variables = Mapping[str, Mapping[str, Value]]
@@ -43,7 +43,7 @@ class ValueSources:
     save_address: Callable[[str, str], None] = lambda key, value: None
     last_hook_digest: Callable[[str], str | None] = lambda key: None
     save_hook_digest: Callable[[str, str], None] = lambda key, value: None
-    previous_documents: PreviousDocuments = tuple
+    previous_documents: PreviousDocuments = no_documents
 
 
 class Resolver:
@@ -68,9 +68,10 @@ class Resolver:
     def of(self, application: Application) -> dict[str, Value]:
         """The values of one application, by variable, and its secret files by path."""
         variables = {name: self._value(self._host, application, name) for name in sorted(application.env)}
-        return variables | self._secret_files(application)
+        return variables | self.secret_files(application)
 
-    def _secret_files(self, application: Application) -> dict[str, Value]:
+    def secret_files(self, application: Application) -> dict[str, Value]:
+        """The application's secret files, by path."""
         files = {path: self._sources.vault.read_file(secret) for path, secret in application.secret_files.items()}
         if (size := sum(len(file.data) for file in files.values())) > MAX_FILE_BYTES:
             where = f"{self._host.name}/{application.name}"

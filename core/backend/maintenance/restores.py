@@ -21,7 +21,7 @@ from core.backend.runs.foreground import ForegroundRuns
 from core.cluster.etcd.quorum_recovery import lost_voters, refuse_recovery
 from core.cluster.etcd.restore_request import cancel_restore, request_restore
 from core.cluster.updates.upgrade import download_programs
-from core.engine.consent import Consent, NotAccepted, loss_lines
+from core.engine.consent import PASSWORD, Consent, NotAccepted, loss_lines
 from core.engine.lock import hold_lock, require_no_active_run
 from core.engine.run import Run, RunRequest, Stage
 from core.engine.step import Graph, Level, Loss, Report
@@ -42,6 +42,7 @@ from core.environment.backups.scheduled.backup import ScheduledBackup
 from core.environment.backups.scheduled.folder import with_login
 from core.environment.backups.snapshots import named_cluster
 from core.environment.backups.volume_index import contents_of
+from core.environment.backups.volumes.credentials import RestoredCredentials
 from core.environment.backups.volumes.extracting import require_empty_folder
 from core.environment.backups.volumes.restore_request import (
     omitted_volumes,
@@ -203,6 +204,8 @@ class Restores:
         await preflight(rolled_back(context, targets) if roll_back else context)
         losses = [loss for target in targets for loss in await restore_losses(context.clusters[target.cluster], target)]
         losses += [*await volume_losses(context, source), *await empty_volume_losses(context, source, targets)]
+        if volumes := await plan_volume_restore(context, source):
+            losses += (await asyncio.to_thread(RestoredCredentials, context, volumes)).losses
         losses += [
             each.loss for each in await visible_volumes(context) if each.has_data and each.component in context.clusters
         ]
@@ -284,7 +287,9 @@ class Restores:
             yield context, await self._consent(environment, losses, accepted)
 
     async def _consent(self, environment: str, losses: Sequence[Loss], accepted: Collection[str]) -> Consent:
-        names = accepted if is_protected(self._store, environment) else [loss.name for loss in losses]
+        # Whoever asks for a restore expects to lose data, but not a login.
+        expected = (loss.name for loss in losses if not loss.text.startswith(PASSWORD))
+        names = accepted if is_protected(self._store, environment) else [*accepted, *expected]
         try:
             return await consent_to(self._records, environment, losses, Consent(frozenset(names)))
         except NotAccepted as refusal:

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
-from functools import cache, partial
+from functools import cached_property, partial
+from itertools import islice
 
 from core.catalogue import expand_applications
 from core.engine.step import Step
@@ -24,6 +26,9 @@ _CONNECTION = "connection:"
 
 _INSTALLED = "installed:"
 """Prefix of the store's keys for called hooks of application classes."""
+
+_OUTLINE = re.compile(r"\b(?:name|release|kind|claim|catalogue|cluster)\W+[\w.-]+|(?<!\S)\S+:(?=\s)")
+"""The keys of a stored document, and the values that name something."""
 
 
 def value_sources(context: EnvironmentContext) -> ValueSources:
@@ -44,17 +49,44 @@ def value_sources(context: EnvironmentContext) -> ValueSources:
         save_address=partial(write, prefix=_CONNECTION),
         last_hook_digest=partial(read, prefix=_INSTALLED),
         save_hook_digest=partial(write, prefix=_INSTALLED),
-        previous_documents=cache(lambda: list(_former_documents(context))),
+        previous_documents=_FormerDocuments(context),
     )
 
 
-def _former_documents(context: EnvironmentContext) -> Iterator[Environment]:
-    """The documents of the environment's deployments: successful ones first, and among them the newest."""
-    deployments = sorted(context.store.deployments.list(context.name), key=lambda run: run.state != "succeeded")
-    for text in dict.fromkeys(deployment.document for deployment in deployments):
-        # One that this version or today's catalogue cannot read is skipped.
-        with suppress(Trouble):
-            yield expand_applications(parse_stored(text, context.name))
+class _FormerDocuments:
+    """The documents of the environment's deployments: the last successful one, those after it, and then the others."""
+
+    def __init__(self, context: EnvironmentContext) -> None:
+        self._context = context
+        self._parsed: dict[str, Environment | None] = {}
+
+    def __call__(self, names: Sequence[str]) -> Iterator[Environment]:
+        patterns = [re.compile(rf"(name|release)\W+{re.escape(name)}(?![\w-])") for name in names]
+        texts = (text for text in self._texts if all(pattern.search(text) for pattern in patterns))
+        return filter(None, map(self._parse, _with_new_outline(texts)))
+
+    @cached_property
+    def _texts(self) -> list[str]:
+        runs = self._context.store.deployments.list(self._context.name)
+        in_force = islice((run for run in runs if run.state == "succeeded"), 1)
+        return list(dict.fromkeys(run.document for run in (*in_force, *runs)))
+
+    def _parse(self, text: str) -> Environment | None:
+        """None for one that this version or today's catalogue cannot read."""
+        if text not in self._parsed:
+            self._parsed[text] = None
+            with suppress(Trouble):
+                self._parsed[text] = expand_applications(parse_stored(text, self._context.name))
+        return self._parsed[text]
+
+
+def _with_new_outline(texts: Iterable[str]) -> Iterator[str]:
+    """Most deployments change only values, such as a tag, and add nothing to what later ones say."""
+    seen = set()
+    for text in texts:
+        if (outline := hash(tuple(_OUTLINE.findall(text)))) not in seen:
+            seen.add(outline)
+            yield text
 
 
 class VariableChanges:

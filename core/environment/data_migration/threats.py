@@ -69,6 +69,7 @@ def _drains(change: Change, volume: AnonymousVolume) -> bool:
 
 _IN_PODS: dict[P, tuple[Concerns, Discards]] = {
     P.WORKLOAD: (_own_pod, _replaces),
+    P.CLIENT_PASSWORDS: (_own_pod, _always),
     P.RECREATE_POD: (_own_pod, _always),
     P.RESTART_CONTAINERS: (_own_pod, _always),
     P.REMOVE_PODS: (_own_site, _names_owner),
@@ -84,6 +85,7 @@ _IN_PODS: dict[P, tuple[Concerns, Discards]] = {
 
 _ON_HOSTS: dict[P, tuple[Concerns, Discards]] = {
     P.CONTAINER: (_own_container, _replaces),
+    P.CLIENT_PASSWORDS: (_own_container, _always),
     P.RECREATE_CONTAINERS: (_own_container, _always),
     P.REMOVE_CONTAINERS: (_own_site, _names_owner),
     P.DOCKER_NETWORK: (_own_site, _replaces),

@@ -12,6 +12,7 @@ from core.environment.order import node_filters as on
 from core.environment.order import sequences
 from core.environment.order.jobs import JOB_RULES
 from core.environment.order.own_images import OWN_IMAGE_RULES
+from core.environment.order.passwords import PASSWORD_RULES
 from core.environment.order.protection import PROTECTION_RULES
 from core.environment.order.rule import AFTER, BEHIND, REQUIRES, Only, Rule
 from core.environment.order.wireguard import WIREGUARD_RULES
@@ -305,6 +306,7 @@ DEPLOYMENT_RULES = (
     Rule(P.HOST_CERTIFICATES, REQUIRES, (P.ACME_OBJECTS, Only(P.PUBLISH, of.host_names), P.OPEN_PORTS),
          "The authority must reach the host names."),
     Rule(P.HOST_CERTIFICATES, AFTER, Only(P.ACME_AGENT, on.reachable), "Any one agent can order them all."),
+    *PASSWORD_RULES,
     *JOB_RULES,
 
     # Scheduled backups

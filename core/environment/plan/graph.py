@@ -46,6 +46,7 @@ from core.environment.restricted_deployment import (
     restrict_steps,
 )
 from core.environment.steps.clusters import steps_of_cluster
+from core.environment.steps.passwords import with_passwords
 from core.model.phases import Extent, Phase
 
 
@@ -74,7 +75,8 @@ async def _deployment_steps(context: EnvironmentContext) -> list[Step]:
         *_removal_steps(context),
         *map(spread_step, running),
     ]
-    return context.limit(with_risk_warnings(context, with_missing_firewall_warning(context, steps)))
+    steps = with_missing_firewall_warning(context, with_passwords(context, steps))
+    return context.limit(with_risk_warnings(context, steps))
 
 
 async def declared_steps(context: EnvironmentContext) -> list[Step]:
@@ -125,7 +127,7 @@ def _removal_steps(context: EnvironmentContext) -> list[Step]:
 async def _restore_steps(context: EnvironmentContext, restore: VolumeRestore | None) -> list[Step]:
     """The steps of a restore, which creates the machines that are gone, and removes nothing."""
     steps = restrict_steps(context.name, await declared_steps(context), missing=())
-    return [*volume_restore_steps(context, restore), *steps]
+    return [*volume_restore_steps(context, restore), *with_passwords(context, steps)]
 
 
 async def _rotation_steps(context: EnvironmentContext) -> list[Step]:

@@ -6,8 +6,9 @@ from collections.abc import Mapping, Sequence
 
 from core.cluster.context import ClusterContext
 from core.cluster.volumes.copies import EMPTY_START
-from core.cluster.volumes.host_paths import may_run_applications
+from core.cluster.volumes.host_paths import host_data_paths, may_run_applications
 from core.cluster.volumes.local import ROOTS
+from core.engine.consent import unique_losses
 from core.engine.step import Loss
 from core.environment.backups.known_data import declared_data, present_data
 from core.environment.backups.restore_source import RestoreSource
@@ -71,15 +72,25 @@ def _is_gone(context: EnvironmentContext, machine: str) -> bool:
 
 
 async def _losses_with(context: EnvironmentContext, component: str, machines: Sequence[str]) -> list[Loss]:
-    paths = [_loss_with_machine(each) for each in _declared_paths(context, component, machines)]
+    paths = _declared_paths(context, component, machines)
     if component in context.hosts:
-        return [*paths, *(_loss_with_machine(each.volume) for each in declared_data(context, component))]
-    data, trouble = await present_data(context, component)
-    if trouble:
-        text = f"any claim with its data on {', '.join(machines)} starts empty; only the run can name them"
-        return [*paths, Loss("unknown", f"{component}/claims", text)]
-    claims = (each.volume for each in data if each.volume.kind == "claim" and each.volume.machine in machines)
-    return [*paths, *map(_loss_with_machine, claims)]
+        return list(map(_loss_with_machine, (*paths, *(each.volume for each in declared_data(context, component)))))
+    cluster, (data, trouble) = context.clusters[component], await present_data(context, component)
+    # A chart's host paths show only in its pods, or in the list of the last backup.
+    of_pods = [] if trouble else await host_data_paths(cluster)
+    paths += [host_path_volume(component, each, path, on_docker_host=False) for each in machines for path in of_pods]
+    kinds = ("host-path",) if trouble else ("host-path", "claim")
+    listed = (each.volume for each in data if each.volume.kind in kinds and each.volume.machine in machines)
+    unknown = {"claims": "claim with its data", "host-paths": "host path of a chart" * bool(cluster.release_namespaces)}
+    return unique_losses(map(_loss_with_machine, (*paths, *listed))) + [
+        Loss(
+            "unknown",
+            f"{component}/{name}",
+            f"any {what} on {', '.join(machines)} starts empty; only the run can name them",
+        )
+        for name, what in unknown.items()
+        if trouble and what
+    ]
 
 
 def _loss_with_machine(volume: Volume) -> Loss:

@@ -31,6 +31,8 @@ from core.environment.docker_hosts.steps import docker_context
 from core.environment.machine_ownership import refuse_foreign_machines
 from core.environment.order.other_runs import VOLUME_RULES
 from core.environment.order.rule import ordered
+from core.environment.steps.passwords import Passwords
+from core.model.databases import database_of
 from core.model.host_data import is_within
 from core.model.phases import Phase
 from core.model.ports.connections import Unit, deployment_unit
@@ -79,6 +81,7 @@ async def examine(context: EnvironmentContext, backup: UnlockedExport, source: V
     restore = replace(restore, outdated=credentials.changed_units())
     loss = Loss(target.loss_kind, target.path, f"what {target.own_title} holds now is lost, and no snapshot has it")
     losses = [loss] if destination.has_data or target in unpacked_volumes(context.store, context.name) else []
+    losses += credentials.losses
     users = await user_names(context, target)
     stopping = f"stopped while the data is exchanged: {', '.join(users)}" if users else "nothing uses it now"
     notes = [_origin(context, backup, source, target), stopping, *_restarting(context, restore)]
@@ -119,11 +122,12 @@ def _restarting(context: EnvironmentContext, restore: VolumeRestore) -> list[str
 
 def one_volume_stages(context: EnvironmentContext, checked: OneVolume) -> list[Stage]:
     """Finish an interrupted restore, restore the volume, and then update those who share its credentials."""
+    volumes = [checked.target, *unpacked_volumes(context.store, context.name)]
 
     async def finish_interrupted(report: Report) -> Graph:
-        if volumes := unpacked_volumes(context.store, context.name):
-            report(f"first, the interrupted restore of {', '.join(each.title for each in volumes)} is finished")
-        return volume_graph(context, volumes, None)
+        if interrupted := unpacked_volumes(context.store, context.name):
+            report(f"first, the interrupted restore of {', '.join(each.title for each in interrupted)} is finished")
+        return volume_graph(context, interrupted, None)
 
     async def restore(report: Report) -> Graph:
         # Under the lock: another run may have moved the volume, or given it data.
@@ -136,15 +140,21 @@ def one_volume_stages(context: EnvironmentContext, checked: OneVolume) -> list[S
             report(text, "warning")
         return volume_graph(context, [present.target], present)
 
+    async def set_passwords(report: Report) -> Graph:
+        return Graph.of(_passwords(context, volumes).database_steps())
+
     async def update_others(report: Report) -> Graph:
         units = outdated_units(context.store, context.name)
         return ordered(context, _application_steps(context, units, units), VOLUME_RULES)
+
+    async def give_passwords(report: Report) -> Graph:
+        return Graph.of(_passwords(context, volumes).client_steps())
 
     async def finish(report: Report) -> Graph:
         forget_outdated(context.store, context.name)
         return Graph.of(())
 
-    return [finish_interrupted, restore, update_others, finish]
+    return [finish_interrupted, restore, set_passwords, update_others, give_passwords, finish]
 
 
 def volume_graph(context: EnvironmentContext, volumes: Collection[Volume], new: OneVolume | None) -> Graph:
@@ -155,9 +165,16 @@ def volume_graph(context: EnvironmentContext, volumes: Collection[Volume], new: 
     steps = volume_restore_steps(context, new.restore if new else None, pause)
     # A pod's own wait compares it with the document, which only an updated one must match; the pause waits for all.
     awaited = {unit for unit in users if new and (unit in outdated or f"container {unit[1]}" in new.users)}
-    steps += _application_steps(context, outdated, awaited)
-    steps += [pause.waiting_step(new.target)] if new and not new.target.on_docker_host else []
+    passwords = _passwords(context, volumes)
+    steps += passwords.around(_application_steps(context, outdated, awaited))
+    steps += [passwords.while_waiting(pause.waiting_step(new.target))] if new and not new.target.on_docker_host else []
     return ordered(context, steps, VOLUME_RULES)
+
+
+def _passwords(context: EnvironmentContext, volumes: Collection[Volume]) -> Passwords:
+    """Those of the databases that have their data in these volumes."""
+    users = (user for volume in volumes for user in declared_users(context.environment, volume, writing=True))
+    return Passwords(context, {deployment_unit(*user) for user in users if database_of(user[1])})
 
 
 def _application_steps(context: EnvironmentContext, updated: Collection[Unit], awaited: Collection[Unit]) -> list[Step]:

@@ -48,7 +48,7 @@ async def _deployed(context: WorkloadContext, charts: Charts, name: ObjectRef) -
     """The values and objects of the last deployed declaration; None if there is none that can be rendered like this."""
     declarations = (
         (charts.of(document), release)
-        for document in context.sources.previous_documents()
+        for document in context.sources.previous_documents(())
         for release in document.releases(context.cluster_name)
         if release_ref(release, context.tenant) == name
     )

@@ -106,7 +106,6 @@ class Installation:
         annotations = await ingress_warnings(self._context, upgrade.rendered.objects.values())
         return [
             *await self._expected_failure(upgrade),
-            *await self._password_warnings(upgrade),
             *annotations,
             *alias_warnings(self._aliases),
             *self._rivalries,
@@ -117,17 +116,17 @@ class Installation:
             return []
         losses = await self._data_losses(upgrade)
         # Whether a value counts as generated would tell the author of a blind plan whether they guessed it.
-        lost = [] if self._context.is_blind else upgrade.passwords()[0]
-        claims = await staying_claims(self._context, upgrade.manifests, losses) if lost else []
-        return losses + [password.loss(self._context.name, claims) for password in lost if claims]
+        lost, replaced = ([], []) if self._context.is_blind else upgrade.passwords()
+        if claims := await staying_claims(self._context, upgrade.manifests, losses) if lost or replaced else []:
+            losses += [password.loss(self._context.name, claims) for password in lost]
+            losses += [password.replacement(self._context.name, claims) for password in replaced]
+        return losses
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         upgrade = self._upgrade
         await prepare(self._context, self._name, upgrade.rendered.objects if upgrade else (), report)
         if upgrade is None:
             return
-        for warning in await self._password_warnings(upgrade):
-            report(warning, "warning")
         await remove_aliases(self._context, self._aliases, report)
         try:
             await run_upgrade(self._context, self._locks, self._release, upgrade, report, description=self._description)
@@ -146,14 +145,6 @@ class Installation:
                 spec = {"replicas": live["spec"].get("replicas", 1)} | _without_nulls(manifest.get("spec"))
                 losses += await scaling_losses(self._context, name, live, {"spec": spec})
         return losses
-
-    async def _password_warnings(self, upgrade: Upgrade) -> list[str]:
-        _, changed = upgrade.passwords()
-        claims = (
-            await staying_claims(self._context, upgrade.manifests, await self._data_losses(upgrade)) if changed else []
-        )
-        fix = "if the data needs it, put the present one into the values"
-        return [f"{password.text('replaces', claims)}: {fix}" for password in changed if claims]
 
     async def _expected_failure(self, upgrade: Upgrade) -> list[str]:
         """A warning if Helm would fail with the cluster as it is now.
@@ -201,7 +192,8 @@ class Installation:
         return f"{DESCRIPTION} ({hashlib.sha256(declaration).hexdigest()[:16]})"
 
     async def _plan(self, installed: Installed | None, live: dict[ObjectRef, Object]) -> Upgrade:
-        former = (release for document in self._context.sources.previous_documents() for release in document.releases())
+        documents = self._context.sources.previous_documents((self._name.name,))
+        former = (release for document in documents for release in document.releases())
         same = [release for release in former if release.release_name == self._name.name] if installed else []
         values = blind_values(self._release, self._charts) if self._context.is_blind else self._values
         if self._context.is_blind and installed:

@@ -9,9 +9,10 @@ from __future__ import annotations
 import base64
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
+from core.engine.consent import PASSWORD
 from core.engine.step import Loss
 from core.kube.client import paths
 from core.kube.client.api import Object
@@ -39,6 +40,10 @@ class Password:
     def loss(self, cluster: str, claims: Sequence[str]) -> Loss:
         name = f"{cluster}/{self.secret.namespace}/secret/{self.secret.name}"
         return Loss("object", name, self.text("loses", claims))
+
+    def replacement(self, cluster: str, claims: Sequence[str]) -> Loss:
+        text = f"{PASSWORD} changes: {self.text('replaces', claims)}; to keep it, put the present one into the values"
+        return replace(self.loss(cluster, claims), text=text)
 
 
 def source_of(releases: Iterable[Release]) -> str:

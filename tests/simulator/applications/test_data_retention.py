@@ -31,6 +31,7 @@ async def test_in_a_cluster(stage: Stage, story: Callable[[Stage], Awaitable[Non
 
 
 async def test_a_password_that_was_stored_only_for_its_pod_follows_the_claim_too(stage: Stage) -> None:
+    await stage.deploy()
     await stage.deploy(database("former", claim="archive"))
     password = await stage.password("former")
     (by_claim,) = stage.lab.home.rglob("by.claim")

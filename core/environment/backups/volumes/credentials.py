@@ -1,4 +1,4 @@
-"""The generated credentials that belong with a backup's volumes; no other key of the backup is read here."""
+"""The credentials that belong with a backup's volumes; no other key of the backup is read here."""
 
 from __future__ import annotations
 
@@ -12,19 +12,23 @@ from core.environment.applications.variables import value_sources
 from core.environment.backups.exporting import ROWS
 from core.environment.backups.importing import UnlockedExport
 from core.environment.backups.volume_index import Volume, saved_volumes
+from core.environment.backups.volumes.passwords import RestoredPasswords, VaultOfBackup
 from core.environment.backups.volumes.restore_request import VolumeRestore
 from core.environment.context import EnvironmentContext
+from core.model.databases import database_of
 from core.model.ports.connections import ApplicationHost, Unit, application_hosts, deployment_unit, scope_id
 from core.model.schema.container import Application, HostPathVolume
 from core.model.schema.declaration import Declaration
 from core.model.schema.env_values import GeneratedValue, SharedValue
 from core.store.documents import parse_stored
 from core.store.transfer import read_rows
-from core.store.vault import ChangedVault, SavedVault
+from core.store.vault import ChangedVault
 from core.support.errors import Refusal, Trouble, Unknown
-from core.workloads.credentials import Credential
+from core.workloads.credentials import Credential, no_documents
+from core.workloads.passwords.declared import Declared
 from core.workloads.tenant import SOLE_TENANT
 from core.workloads.variables import Resolver, Value, ValueSources
+from core.workloads.versions.records import VersionRecord
 
 User = tuple[ApplicationHost, Application]
 
@@ -53,15 +57,45 @@ class RestoredCredentials:
 
     def __init__(self, context: EnvironmentContext, restore: VolumeRestore) -> None:
         self._before = value_sources(context)
-        self._vault, self._saved = ChangedVault(self._before.vault), SavedVault(restore.backup.keys)
+        self._vault, self._saved = ChangedVault(self._before.vault), VaultOfBackup(restore.backup)
         self._document = _document_of(restore.backup)
         self.warnings: list[str] = []
         sources = {volume.member: volume for volume in saved_volumes(restore.backup)}
         for target, member in restore.members.items():
             self._carry(sources[member], target)
+        self._passwords = [self._passwords_of(sources[member], target) for target, member in restore.members.items()]
+        self.losses = [loss for passwords in self._passwords for loss in passwords.losses()]
+        self.warnings += [warning for passwords in self._passwords for warning in passwords.warnings()]
+        self._unfit_copies = self._copies_with_other_credentials(context)
+        self.warnings += [
+            f"no roll-back of {'/'.join(filter(None, record.unit))} takes its copy now: that needs other credentials"
+            for record in self._unfit_copies
+        ]
 
     def write(self) -> None:
+        for passwords in self._passwords:
+            passwords.write(self._before.vault)
+        for record in self._unfit_copies:
+            record.set_kept_copy(None)
         self._vault.write()
+
+    def _passwords_of(self, source: Volume, target: Volume) -> RestoredPasswords:
+        def writers(sources: ValueSources, volume: Volume) -> list[Declared]:
+            return [Declared(sources, *user) for user in declared_users(sources.declaration, volume, writing=True)]
+
+        former = writers(ValueSources(self._document, lambda _: (), self._saved), source) if self._document else []
+        return RestoredPasswords(source, target, former, writers(replace(self._before, vault=self._vault), target))
+
+    def _copies_with_other_credentials(self, context: EnvironmentContext) -> list[VersionRecord]:
+        """The records of copies whose data needs a generated value that is replaced, and that no step can set there."""
+        units = []
+        for user in (user for passwords in self._passwords for user in passwords.present):
+            database, before = database_of(user.application), replace(user, sources=self._before).values()
+            settable = database.variables if database and database.engine.dialect else ()
+            names = (name for name in _generated(user.application) if name not in settable)
+            units += [user.unit for name in names if before.get(name) != user.values().get(name)]
+        records = (VersionRecord(context.store, context.name, unit) for unit in dict.fromkeys(units))
+        return [record for record in records if record.kept_copy]
 
     def changed_units(self) -> list[Unit]:
         """The pods and containers that get another value, also those that share another application's.
@@ -101,7 +135,7 @@ class RestoredCredentials:
             (host.name, application.name): {
                 variable: secret.text
                 for variable in _generated(application)
-                if (secret := Credential(self._saved, document, tuple, host, application, variable).find())
+                if (secret := Credential(self._saved, document, no_documents, host, application, variable).find())
             }
             for host, application in declared_users(document, source, writing=True)
         }

@@ -331,8 +331,8 @@ class Kubelet:
         attempt = next((each.attempt for each in run.containers if each.name == container), 0)
         anonymous = anonymous_mounts(spec, container_id(run.uid, container, attempt))
         mounts = Mounts(self.disk, [*mounts_of(pod, spec, objects), *anonymous])
-        given = next((each.given for each in run.containers if each.name == container), None)
-        spec, files = (given.container, given.files) if given else (as_started(pod, spec, objects), {})
+        inputs = next((each.given for each in run.containers if each.name == container), None)
+        spec, files = (inputs.container, inputs.files) if inputs else (as_started(pod, spec, objects), {})
         return ContainerContext(pod, spec, run.ip, objects, self.fleet.clock, mounts=mounts, fixed_files=files)
 
     def apply_deadline(self, run: PodRun) -> None:

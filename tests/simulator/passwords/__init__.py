@@ -1,0 +1,1 @@
+"""Databases and their clients keep working logins, in pods and on a Docker host."""
