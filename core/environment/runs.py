@@ -43,6 +43,7 @@ from core.store.replacements import request_replacement
 from core.store.store import Store
 from core.support.errors import Trouble
 from core.workloads.pods.actions import recreate_pod, restart_containers
+from core.workloads.pods.workload import Workload
 from core.workloads.versions.records import VersionRecord
 
 REPLACE = "replace-node"
@@ -264,8 +265,10 @@ async def _act_on_pod(context: EnvironmentContext, pod: KubernetesPod, action: s
     if action == "recreate-pod":
         # As it is declared with the catalogue's applications filled in.
         workloads = next(each for each in workload_contexts(context) if pod in each.pods)
-        facts = await workloads.images.read(pod, report) if pod.effective_workload == "Pod" else {}
-        await recreate_pod(api, pod, variables_of(context, pod), report, tenant=context.tenant, facts=facts)
+        workload = Workload(workloads, pod)
+        declared = workload.desired({}, generate=True) if pod.effective_workload == "Pod" else None
+        bare = declared and await workload.completed(declared, report)
+        await recreate_pod(api, pod, variables_of(context, pod), report, tenant=context.tenant, bare=bare)
     else:
         await restart_containers(api, pod, variables_of(context, pod), context.run_patiently_on, report)
 

@@ -20,7 +20,6 @@ from core.model.attachments.images import is_own
 from core.model.images.facts import ImageFacts, parse_facts
 from core.model.images.well_known import well_known_facts
 from core.model.schema.container import Application, TemporaryVolume
-from core.model.schema.image_names import full_name
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.providers.kubeconfig import Kubeconfig
 from core.model.schema.registry import Registry
@@ -52,8 +51,7 @@ class NodeImages:
     async def known(self, pod: KubernetesPod) -> Facts:
         with suppress(Trouble, OSError):
             for image in self._unread(pod):
-                # The node's copy of `latest` may be older than the one that a new container gets.
-                nodes = () if _is_latest(image) or not self.cluster.api_exists else await self._nodes(pod)
+                nodes = await self._nodes(pod) if self.cluster.api_exists else ()
                 if nodes and (facts := await present_facts(await self.cluster.connect(nodes[0]), image)):
                     self._facts[image] = facts
         return self._of(pod)
@@ -85,7 +83,7 @@ class NodeImages:
 
     async def _read_on(self, node: Node, image: str, report: Report) -> str:
         connection, problem = await self.cluster.connect(node), ""
-        if (facts := await present_facts(connection, image)) is None or _is_latest(image):
+        if (facts := await present_facts(connection, image)) is None:
             report(f"{node.name}: pulling {image}")
             problem = await pull(connection, image, _login(self.cluster.blueprint.cluster.registry, image))
             facts = await present_facts(connection, image)
@@ -154,7 +152,3 @@ class RegistryImages:
 def _login(registry: Registry, image: str) -> tuple[str, str] | None:
     credentials = registry.login_for(image)
     return (credentials.username, read_secret(credentials.password)) if credentials else None
-
-
-def _is_latest(image: str) -> bool:
-    return full_name(image).endswith(":latest")

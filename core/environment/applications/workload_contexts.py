@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
 
 from core.cluster.context import ClusterContext
 from core.environment.access.existing_cluster import ExistingCluster
 from core.environment.applications.endpoints import record_endpoints
 from core.environment.applications.images import NodeImages, RegistryImages
+from core.environment.applications.pins import pins_of
 from core.environment.applications.rollouts import rollouts_of
 from core.environment.applications.variables import value_sources
 from core.environment.context import EnvironmentContext
@@ -40,6 +42,7 @@ def workload_context(context: EnvironmentContext, cluster: ClusterContext) -> Wo
         ships=context.acts_on is None,
         ports=replace(ports, taken=ports.taken | own),
         rollouts=rollouts_of(context),
+        pins=partial(pins_of, context),
         tenant=context.tenant,
     )
 
@@ -59,6 +62,7 @@ def existing_workload_context(context: EnvironmentContext, existing: ExistingClu
         publish=existing.provider.publish,
         address_timeouts=ADDRESS_TIMEOUTS,
         rollouts=rollouts_of(context),
+        pins=partial(pins_of, context),
     )
 
 

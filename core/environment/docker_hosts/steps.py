@@ -22,6 +22,7 @@ from core.engine.step import Step
 from core.environment.alerts.docker_agent import agent_steps
 from core.environment.applications.endpoints import record_endpoints
 from core.environment.applications.images import own_facts
+from core.environment.applications.pins import pins_of
 from core.environment.applications.rollouts import rollouts_of
 from core.environment.applications.variables import value_sources
 from core.environment.cloud_network import ports_steps, published_ports
@@ -76,6 +77,7 @@ def docker_context(context: EnvironmentContext, host: HostContext) -> DockerHost
         ports=context.cloud.gateway_ports,
         bundle=context.artifacts.bundle,
         rollouts=rollouts_of(context),
+        pins=partial(pins_of, context),
         ships=context.acts_on is None,
         own_facts=partial(own_facts, context),
     )

@@ -26,6 +26,7 @@ from core.workloads.jobs.before_version import precedes_creation
 from core.workloads.jobs.runs import job_conditions
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.jobs.history import pod_runs
+from core.workloads.pods.pinning import declared_images
 from core.workloads.tenant import Tenant
 
 _BUDGET = "PodDisruptionBudget"
@@ -125,7 +126,7 @@ def _instance(row: PodRow) -> InstanceStatus:
         restarted_seconds=None if summary.restarted is None else seconds_since(summary.restarted),
         containers=tuple(container.name for container in row.spec.containers),
         uid=row.metadata.uid,
-        image=next((container.image for container in row.spec.containers), ""),
+        image=next(iter(declared_images(row).values()), ""),
         stuck=is_unschedulable(row) or overdue(row, datetime.now(UTC)) is not None,
     )
 

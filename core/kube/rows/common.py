@@ -41,6 +41,9 @@ class Owner(Part, frozen=True):
 DIGEST = "gondolier.io/declared"
 """The annotation with the digest of a declared object."""
 
+PINNED = "gondolier.io/pinned"
+"""The annotation of a pod with those of its images to whose tags Gondolier has added a digest."""
+
 PUBLISH = "gondolier.io/publish"
 """The annotation of a service with the ports that gateways publish."""
 
@@ -58,6 +61,7 @@ class Annotations(Part, frozen=True):
     """
 
     digest: str | None = msgspec.field(default=None, name=DIGEST)
+    pinned: str | None = msgspec.field(default=None, name=PINNED)
     publish: str | None = msgspec.field(default=None, name=PUBLISH)
     ipv6: str | None = msgspec.field(default=None, name=IPV6)
     mirror: str | None = msgspec.field(default=None, name="kubernetes.io/config.mirror")

@@ -48,6 +48,7 @@ class ContainerStatus(Part, frozen=True):
     started: bool | None = None
     restart_count: int = 0
     image: str = ""
+    image_id: str = ""
     container_id: str = ""
     state: ContainerState = ContainerState()
     last_state: ContainerState = ContainerState()

@@ -63,30 +63,39 @@ async def layers(downloads: Downloads, url: str, arch: str) -> list[tuple[str, s
     return [(f"{repository}/blobs/{layer.digest}", layer.digest.partition(":")[2]) for layer in manifest.layers[::-1]]
 
 
-async def configuration(downloads: Downloads, url: str) -> bytes:
-    """The configuration of the image whose manifest is at `url`; of several, that of the first for Linux.
+async def configuration(downloads: Downloads, url: str) -> tuple[str, bytes]:
+    """The digest of the manifest at `url`, and its image's configuration; of several, that of the first for Linux.
 
     Raises:
         Refusal: there is no image for Linux, or a manifest is damaged.
     """
-    repository, manifest = url.rpartition("/manifests/")[0], await _manifest(downloads, url)
+    content = await _verified(downloads, url, "")
+    repository, manifest = url.rpartition("/manifests/")[0], _parsed(content, url)
     if digest := next((entry.digest for entry in manifest.manifests if entry.platform.os == "linux"), ""):
         manifest = await _manifest(downloads, f"{repository}/manifests/{digest}", digest)
     if manifest.config is None:
         raise Refusal(f"{url} lists no image for Linux")
-    return await _verified(downloads, f"{repository}/blobs/{manifest.config.digest}", manifest.config.digest)
+    blob = manifest.config.digest
+    return _digest_of(content), await _verified(downloads, f"{repository}/blobs/{blob}", blob)
+
+
+def _digest_of(content: bytes) -> str:
+    return f"sha256:{hashlib.sha256(content).hexdigest()}"
 
 
 async def _verified(downloads: Downloads, url: str, digest: str) -> bytes:
     content = await downloads.content(url, accept=", ".join(_MEDIA_TYPES))
-    actual = f"sha256:{hashlib.sha256(content).hexdigest()}"
+    actual = _digest_of(content)
     if digest not in ("", actual):
         raise Refusal(f"{url}: sha256 mismatch: expected {digest}, found {actual}")
     return content
 
 
 async def _manifest(downloads: Downloads, url: str, digest: str = "") -> _Manifest:
-    content = await _verified(downloads, url, digest)
+    return _parsed(await _verified(downloads, url, digest), url)
+
+
+def _parsed(content: bytes, url: str) -> _Manifest:
     try:
         return msgspec.json.decode(content, type=decodable(_Manifest))
     except msgspec.DecodeError as error:

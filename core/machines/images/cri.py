@@ -12,6 +12,7 @@ from core.machines.gauges import IMAGE_PULLS, run_watched
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.errors import command_error, last_lines
 from core.model.images.facts import ImageFacts, parse_facts
+from core.model.schema.image_names import digest_among
 
 _PULL_TIMEOUT = 540
 
@@ -35,7 +36,9 @@ async def present_facts(connection: Connection, image: str) -> ImageFacts | None
         return None
     if completed.status:
         raise command_error(connection.name, command, completed)
-    return parse_facts(json.loads(completed.stdout)["info"]["imageSpec"].get("config"), image)
+    shown = json.loads(completed.stdout)
+    digest = digest_among(shown["status"].get("repoDigests") or (), image)
+    return parse_facts(shown["info"]["imageSpec"].get("config"), image, digest)
 
 
 async def pull(connection: Connection, image: str, login: tuple[str, str] | None) -> str:

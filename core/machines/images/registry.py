@@ -35,8 +35,8 @@ async def registry_facts(image: str, login: tuple[str, str] | None = None) -> Im
     downloads = Downloads(None if mirror else login)
     try:
         async with asyncio.timeout(_TIMEOUT):
-            text = await configuration(downloads, manifest_url(image, mirror))
-        return parse_facts(msgspec.json.decode(text, type=decodable(_Configuration)).config, image)
+            digest, text = await configuration(downloads, manifest_url(image, mirror))
+        return parse_facts(msgspec.json.decode(text, type=decodable(_Configuration)).config, image, digest)
     except TimeoutError:
         raise Transient(f"its registry gave no answer within {_TIMEOUT:.0f} s", where=image) from None
     except msgspec.DecodeError as error:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import posixpath
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 import msgspec
@@ -15,11 +15,15 @@ from core.support.errors import Refusal
 
 @dataclass(frozen=True, slots=True)
 class ImageFacts:
-    """`volumes` are sorted absolute paths, and `ports` are written as in a Dockerfile: "5432/tcp" or "5432"."""
+    """`volumes` are sorted absolute paths, and `ports` are written as in a Dockerfile: "5432/tcp" or "5432".
+
+    `digest` is that of the image in its registry, if it has come from there.
+    """
 
     volumes: tuple[str, ...] = ()
     user: str = ""
     ports: tuple[str, ...] = ()
+    digest: str = field(default="", compare=False)
 
 
 class _Settings(msgspec.Struct, frozen=True, rename="pascal"):
@@ -28,13 +32,14 @@ class _Settings(msgspec.Struct, frozen=True, rename="pascal"):
     exposed_ports: dict[str, Any] | None = None
 
 
-def parse_facts(settings: object, image: str) -> ImageFacts:
+def parse_facts(settings: object, image: str, digest: str = "") -> ImageFacts:
     """The facts in the field `config` of an image's configuration. Raises `Refusal` if that is malformed."""
     try:
         parsed = msgspec.convert(settings or {}, decodable(_Settings))
     except msgspec.ValidationError as error:
         raise Refusal(f"its configuration is not valid: {error}", where=image) from None
-    return ImageFacts(volume_paths(parsed.volumes or ()), parsed.user or "", tuple(sorted(parsed.exposed_ports or ())))
+    ports = tuple(sorted(parsed.exposed_ports or ()))
+    return ImageFacts(volume_paths(parsed.volumes or ()), parsed.user or "", ports, digest)
 
 
 def volume_paths(declared: Iterable[str]) -> tuple[str, ...]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from urllib.parse import urlsplit
 
 HUB = "docker.io"
@@ -30,6 +31,16 @@ def full_name(image: str) -> str:
     name, at, digest = with_registry(with_tag(image)).partition("@")
     folder, _, last = name.rpartition("/")
     return f"{folder}/{last.partition(':')[0]}@{digest}" if at else name
+
+
+def repository(image: str) -> str:
+    """An image's name with its registry, and without tag and digest."""
+    return full_name(image.partition("@")[0]).rpartition(":")[0]
+
+
+def digest_among(names: Iterable[str], image: str) -> str:
+    """Of the names by which a runtime knows an image, the digest in its own repository; "" if there is none."""
+    return next((name.partition("@")[2] for name in names if "@" in name and repository(name) == repository(image)), "")
 
 
 def in_mirror(image: str, mirror: str) -> str:

@@ -11,7 +11,6 @@ from core.model.ports.opening import Opening
 from core.model.schema.container import COMMANDS, Application
 from core.model.schema.scope import Scope
 from core.support.errors import Refusal, Unknown
-from core.support.redact.objects import hide_arguments
 from core.workloads.docker import labels
 from core.workloads.docker.configuration import (
     Configuration,
@@ -24,15 +23,9 @@ from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.engine import Container, Engine
 from core.workloads.docker.image_volumes import NestedMounts
 from core.workloads.docker.placement import allocated_ports, place_applications
+from core.workloads.docker.plan_summary import as_requested, changed_values, summarise_container
 from core.workloads.docker.volumes import missing_volumes
 from core.workloads.endpoints import port_opening
-
-_SETTINGS = {
-    "User": "user",
-    "WorkingDir": "working directory",
-    "StopTimeout": "seconds to stop",
-    "ShmSize": "bytes of shared memory",
-}
 
 
 class ContainerStep:
@@ -57,9 +50,10 @@ class ContainerStep:
             containers = await engine.containers(self._context.owner)
             await self._check_owner(engine)
             await missing_volumes(engine, self._context, self._application, containers)
-        return [replace(change, opens=self._opens(containers)) for change in self._changes(containers)]
+            changes = await self._changes(engine, containers)
+        return [replace(change, opens=self._opens(containers)) for change in changes]
 
-    def _changes(self, containers: Sequence[Container]) -> list[Change]:
+    async def _changes(self, engine: Engine, containers: Sequence[Container]) -> list[Change]:
         live = self._live(containers)
         try:
             body = self._body(containers, generate=False)
@@ -68,8 +62,15 @@ class ContainerStep:
         if live is None:
             return [self._creation(summarise_container(body))]
         if live.labels.get(labels.DIGEST) != body["Labels"][labels.DIGEST]:
-            return [Change("update", f"container {self._name}", before=live.image, after=summarise_container(body))]
+            return [await self._difference(engine, live, body)]
         return [] if live.running else [Change("start", f"container {self._name}", before=live.state, after="running")]
+
+    async def _difference(self, engine: Engine, live: Container, body: Configuration) -> Change:
+        subject, after = f"container {self._name}", summarise_container(body)
+        if (details := await engine.find_container(live.name)) is None:
+            return Change("update", subject, after=after)
+        former = as_requested(details, await engine.image(details["Image"]) or {}, body)
+        return Change("update", subject, before=summarise_container(former), after=after + changed_values(former, body))
 
     def _opens(self, containers: Sequence[Container]) -> tuple[Opening, ...]:
         """The ports that the application's present container does not publish."""
@@ -118,9 +119,8 @@ class ContainerStep:
         if not self._context.exists():
             return True
         async with self._context.engine() as engine:
-            return any(
-                change.action != "start" for change in self._changes(await engine.containers(self._context.owner))
-            )
+            changes = await self._changes(engine, await engine.containers(self._context.owner))
+        return any(change.action != "start" for change in changes)
 
     async def configuration(self, *, generate: bool = True) -> Configuration:
         """The request body of the declared container."""
@@ -228,27 +228,3 @@ def find_placements(context: DockerHostContext, containers: Sequence[Container])
         return place_applications(context.host, allocated, addresses, context.ports)
     except NoFreePort as error:
         raise Refusal(str(error), where=context.host.name) from None
-
-
-def summarise_container(body: Configuration) -> str:
-    """A summary of a container for plans, without the values of variables."""
-    host_config = body["HostConfig"]
-    variables = dict(entry.split("=", 1) for entry in body["Env"])
-    lines = [f"image {body['Image']}"]
-    entrypoint = body.get("Entrypoint", ())
-    words = hide_arguments([*entrypoint, *body.get("Cmd", ())], variables)
-    lines += [f"entry point {word}" for word in words[: len(entrypoint)]]
-    lines += [f"argument {word}" for word in words[len(entrypoint) :]]
-    lines += [f"variable {name}" for name in variables]
-    lines += [f"port {bound[0]['HostPort']} to {port}" for port, bound in host_config["PortBindings"].items()]
-    lines += [f"volume {mount['Target']} {mount.get('Source', 'temporary')}" for mount in host_config["Mounts"]]
-    lines += [
-        f"volume {path} host path {source}"
-        for source, _, path in (bind.partition(":") for bind in host_config["Binds"])
-    ]
-    settings = body | host_config
-    lines += [f"{title} {settings[key]}" for key, title in _SETTINGS.items() if key in settings]
-    lines += [
-        f"{change.lower()} capability {name}" for change in ("Add", "Drop") for name in settings.get(f"Cap{change}", ())
-    ]
-    return "\n".join([*lines, *(["privileged"] if host_config["Privileged"] else [])])

@@ -11,12 +11,14 @@ from core.machines.ssh.connection import Connection
 from core.model.audience import Audience, audience_of
 from core.model.images.facts import ImageFacts
 from core.model.ports.allocation import ALL_PORTS, AvailablePorts
+from core.model.ports.connections import Unit
 from core.model.ports.endpoint import Endpoint, GatewayAddress
 from core.model.schema.container import Application
 from core.model.schema.docker_host import DockerStandaloneHost
 from core.workloads.docker.engine import Engine, open_engine
 from core.workloads.docker.labels import APPLICATION, Owner
 from core.workloads.variables import Resolver, Value, ValueSources
+from core.workloads.versions.pins import Pins
 from core.workloads.versions.rollouts import Rollouts
 
 
@@ -42,6 +44,7 @@ class DockerHostContext:
     ports: AvailablePorts = ALL_PORTS
     bundle: Bundle | None = None
     rollouts: Rollouts | None = None
+    pins: Callable[[Unit], Pins] = lambda _: Pins()
     ships: bool = True
     own_facts: Callable[[str], ImageFacts | None] = lambda _: None
 
@@ -72,6 +75,9 @@ class DockerHostContext:
     def values(self, application: Application, *, generate: bool) -> dict[str, Value]:
         """The values of an application's variables; raises the same errors as `Resolver`."""
         return Resolver(self.sources, self.host, generate=generate).of(application)
+
+    def pins_of(self, application: Application) -> Pins:
+        return self.pins((self.host.name, application.name))
 
     def recorded(self) -> Sequence[Endpoint]:
         """The host's last recorded endpoints."""

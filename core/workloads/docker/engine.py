@@ -376,7 +376,7 @@ def _parse_container(listing: DockerContainer) -> Container:
     return Container(
         id=row["Id"],
         name=row["Names"][0].removeprefix("/") if row.get("Names") else "",
-        image=row["Image"],
+        image=(row.get("Labels") or {}).get(labels.IMAGE) or row["Image"],
         state=row["State"],
         labels=row.get("Labels") or {},
         address=configured or network.get("IPAddress", ""),

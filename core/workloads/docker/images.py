@@ -24,7 +24,7 @@ from core.workloads.images import refuse_uncovered
 
 
 class ImageStep:
-    """Probe and apply of one application's image. An image is not pulled again if its tag moves: tags are pins.
+    """Probe and apply of one application's image. An image is not pulled again if its tag moves.
 
     Raises (probe):
         Refusal: a new version would lose the data of its image.
@@ -32,7 +32,11 @@ class ImageStep:
 
     def __init__(self, context: DockerHostContext, application: Application) -> None:
         self._context = context
-        self._application, self._image = application, application.image
+        self._application = application
+
+    @property
+    def _image(self) -> str:
+        return self._context.pins_of(self._application).pinned(self._application.image)
 
     async def probe(self) -> Sequence[Change]:
         if facts := await self._facts():

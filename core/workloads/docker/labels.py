@@ -12,6 +12,9 @@ ENVIRONMENT = "gondolier.io/environment"
 HOST = "gondolier.io/host"
 APPLICATION = "gondolier.io/application"
 DIGEST = "gondolier.io/declared"
+IMAGE = "gondolier.io/image"
+"""The image as the document names it, if the container has it by its digest."""
+
 LIVENESS = "gondolier.io/liveness"
 """The declared liveness probe, for `agent/liveness.py`."""
 

@@ -18,6 +18,7 @@ from typing import Any
 from core.engine.step import Change, Report, Step
 from core.model.phases import Phase
 from core.model.schema.container import Application
+from core.model.schema.image_names import digest_among
 from core.store.vault import mask_secrets
 from core.support.deadlines import Deadline
 from core.support.errors import Trouble, Unreachable
@@ -90,6 +91,14 @@ class Containers:
     async def installed(self) -> Installed | None:
         containers = await self._by_suffix()
         return await self._version(containers.get("") or containers.get(labels.PREVIOUS))
+
+    async def digests(self) -> Mapping[str, str]:
+        details, version = await self._inspect(""), await self.installed()
+        if not (details and version):
+            return {}
+        async with self._context.engine() as engine:
+            names = (await engine.image(details["Image"]) or {}).get("RepoDigests") or ()
+        return {image: digest_among(names, image) for image in version.images.values()}
 
     async def previous(self) -> Installed | None:
         return await self._version(await self._find(labels.PREVIOUS))
@@ -241,7 +250,7 @@ class Containers:
             return None
         async with self._context.engine() as engine:
             details = await engine.find_container(container.name)
-        image = details["Config"]["Image"] if details else container.image
+        image = container.labels.get(labels.IMAGE) or (details["Config"]["Image"] if details else container.image)
         return Installed(container.labels.get(labels.DIGEST, ""), {self._application.name: image})
 
     async def _inspect(self, suffix: str) -> Mapping[str, Any]:

@@ -6,7 +6,6 @@ import asyncio
 import shlex
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
-from types import MappingProxyType
 from typing import Protocol
 
 import msgspec
@@ -22,13 +21,11 @@ from core.support.deadlines import Deadline
 from core.support.decodable import decodable
 from core.support.errors import Refusal, Trouble
 from core.support.spelling import counted
-from core.workloads.images import Facts
 from core.workloads.pods.claim_writers import replace_replicas
-from core.workloads.pods.image_volumes import with_image_volumes
 from core.workloads.pods.missing_images import PodCondition, wait_for_pods
 from core.workloads.pods.ownership import apply_owned
 from core.workloads.pods.readiness import diagnose, hide_secrets
-from core.workloads.pods.rendering import workload_manifest
+from core.workloads.pods.rendering import Manifest, workload_manifest
 from core.workloads.pods.rollout import active_pods, unready_reasons
 from core.workloads.tenant import SOLE_TENANT, Tenant
 from core.workloads.variables import Variables
@@ -65,11 +62,11 @@ async def recreate_pod(
     *,
     tenant: Tenant = SOLE_TENANT,
     timeout: float = _TIMEOUT,
-    facts: Facts = MappingProxyType({}),
+    bare: Manifest | None = None,
 ) -> None:
     """Delete all replicas of the pod and wait until their replacements are ready.
 
-    A bare pod is created again, for which the `facts` of its images are needed.
+    A bare pod is created again, from the manifest `bare` if that is given.
 
     Raises:
         Refusal: the pod is not deployed. Trouble: the new replicas are not ready in time, or an image is unavailable;
@@ -92,7 +89,7 @@ async def recreate_pod(
             timeout=timeout,
             tenant=tenant,
         )
-        await apply_owned(cluster, with_image_volumes(manifest, pod, facts), tenant.owned_by(pod.name))
+        await apply_owned(cluster, bare or manifest, tenant.owned_by(pod.name))
     desired = await _desired_replicas(cluster, pod, tenant.namespace)
     recreated = PodCondition(
         partial(_all_recreated, uids=uids, desired=desired), lambda row: row.metadata.uid not in uids

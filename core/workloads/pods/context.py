@@ -11,6 +11,7 @@ from core.kube.rows import ServiceRow
 from core.model.audience import Audience, audience_of
 from core.model.checks.addons import ingress_ports
 from core.model.ports.allocation import ALL_PORTS, AvailablePorts
+from core.model.ports.connections import Unit
 from core.model.ports.endpoint import Endpoint, GatewayAddress
 from core.model.schema.declaration import Declaration
 from core.model.schema.manifest import KubernetesManifest
@@ -23,6 +24,7 @@ from core.workloads.object_reference import reference_to
 from core.workloads.pods.shared_lists import SharedLists
 from core.workloads.tenant import SOLE_TENANT, Labels, Tenant
 from core.workloads.variables import Resolver, ValueSources, Variables
+from core.workloads.versions.pins import Pins
 from core.workloads.versions.rollouts import Rollouts
 
 
@@ -66,6 +68,7 @@ class WorkloadContext:
     address_timeouts: AddressTimeouts = AddressTimeouts()
     is_blind: bool = field(default_factory=lambda: surroundings().is_blind)
     rollouts: Rollouts | None = None
+    pins: Callable[[Unit], Pins] = lambda _: Pins()
     lists: SharedLists = field(init=False)
     raw_objects: frozenset[tuple[str, str]] = field(init=False)
 

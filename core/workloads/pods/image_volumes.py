@@ -12,7 +12,6 @@ from core.model.images.coverage import NestedVolume, nested_volumes
 from core.model.images.facts import ImageFacts, plain_path
 from core.model.schema.container import Application, ClaimVolume, TemporaryVolume
 from core.model.schema.container_settings import account_ids
-from core.model.schema.image_names import full_name
 from core.model.schema.pod import KubernetesPod
 from core.workloads.images import Facts
 from core.workloads.pods.plan_summary import pod_spec
@@ -30,8 +29,7 @@ def with_image_volumes(workload: Manifest, pod: KubernetesPod, facts: Facts) -> 
         for nested in nested_volumes(application, facts[application.name]):
             _mount_nested(pod_spec(workload), application, nested)
         _show_image_files(pod_spec(workload), application, facts[application.name])
-    # A kubelet pulls `latest` at every start, and may get an image with other volumes.
-    if all(each.name in facts and not full_name(each.image).endswith(":latest") for each in pod.applications):
+    if all(application.name in facts for application in pod.applications):
         metadata = workload["spec"].get("template", workload)["metadata"]
         metadata["annotations"] = metadata["annotations"] | {COVERED: "covered"}
     return workload

@@ -8,6 +8,7 @@ from typing import Any
 from core.kube.rows import IPV6, PUBLISH
 from core.model.schema.node_groups import POOL_LABEL
 from core.support.redact.objects import hide_arguments
+from core.workloads.pods.pinning import declared_image, pulls_at_every_start
 from core.workloads.pods.process_settings import DEFAULT_GRACE_PERIOD
 from core.workloads.tenant import PULL_SECRETS
 
@@ -55,6 +56,8 @@ def _workload(manifest: Object, before: Object) -> Iterator[str]:
         yield f"replicas {spec['replicas']}"
     if spec.get("strategy", {}).get("type") == "Recreate":
         yield "strategy Recreate"
+    if pulls_at_every_start(manifest):
+        yield "pulls the newest image at every start"
     pod = pod_spec(manifest)
     # List only our own pull secrets: a bare pod also has those of its service account.
     logins = (entry.get("name", "") for entry in pod.get("imagePullSecrets", ()))
@@ -65,7 +68,8 @@ def _workload(manifest: Object, before: Object) -> Iterator[str]:
     sources = {volume["name"]: volume for volume in pod.get("volumes", ())}
     previous = {container["name"]: container for container in pod_spec(before).get("containers", ())}
     for container in pod.get("containers", ()):
-        yield from _container(container, sources, previous.get(container["name"], {}))
+        declared = container | {"image": declared_image(manifest, container.get("image", ""))}
+        yield from _container(declared, sources, previous.get(container["name"], {}))
 
 
 def _container(container: Object, sources: dict[str, Object], before: Object) -> Iterator[str]:

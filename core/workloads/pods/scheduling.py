@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+from copy import deepcopy
 from typing import Any
 
+from core.model.host_data import is_system_path
+from core.model.schema.container import HostPathVolume
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.scope import Scope
+from core.workloads.pods.plan_summary import pod_spec
 from core.workloads.tenant import Tenant
 
 _DELAY_SECONDS = 2
@@ -56,6 +61,26 @@ def on_one_machine(pod: KubernetesPod, tenant: Tenant) -> dict[str, Any]:
         return {}
     term = {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": tenant.replica_labels(pod.name)}}
     return {"podAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
+
+
+def has_host_data(pod: KubernetesPod) -> bool:
+    """Whether the pod writes data to a host path, which is another directory on each node."""
+    volumes = (volume for application in pod.applications for volume in application.writable_volumes.values())
+    return any(isinstance(volume, HostPathVolume) and not is_system_path(volume.path) for volume in volumes)
+
+
+def near_its_data(workload: dict[str, Any], live: dict[str, Any] | None, nodes: Iterable[str]) -> dict[str, Any]:
+    """The workload with a preference for the nodes of its replicas; if none runs, with that of the `live` one.
+
+    It is only a preference, because a drain waits until the replicas run elsewhere.
+    """
+    workload, names = deepcopy(workload), sorted(set(filter(None, nodes)))
+    terms = [{"matchFields": [{"key": "metadata.name", "operator": "In", "values": [name]}]} for name in names]
+    preferred = [{"weight": 100, "preference": term} for term in terms]
+    former = pod_spec(live or {}).get("affinity", {}).get("nodeAffinity")
+    if affinity := {"preferredDuringSchedulingIgnoredDuringExecution": preferred} if preferred else former:
+        pod_spec(workload).setdefault("affinity", {})["nodeAffinity"] = affinity
+    return workload
 
 
 def with_patience(spec: dict[str, Any], pod: KubernetesPod, tenant: Tenant) -> dict[str, Any]:

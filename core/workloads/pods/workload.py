@@ -13,7 +13,7 @@ from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
 from core.kube.client.waiting import wait_until_deleted
 from core.kube.operations.scale import scale
-from core.kube.rows import DIGEST, AnyRow
+from core.kube.rows import DIGEST, AnyRow, PodRow
 from core.model.schema.pod import KubernetesPod
 from core.support.deadlines import awaiting_turn
 from core.support.errors import Transient, Unknown
@@ -29,9 +29,12 @@ from core.workloads.pods.ownership import (
     foreign_objects_error,
     labels_of,
 )
+from core.workloads.pods.pinning import pulls_at_every_start, running_digests, with_pins
 from core.workloads.pods.plan_summary import changed_values, summarise_object
 from core.workloads.pods.process_settings import DEFAULT_GRACE_PERIOD
 from core.workloads.pods.rendering import API_VERSIONS, RECREATE, RESOURCES, Manifest, digest_of, workload_manifest
+from core.workloads.pods.rollout import active_pods
+from core.workloads.pods.scheduling import has_host_data, near_its_data
 from core.workloads.tenant import ID, MANAGED_BY, MANAGER
 
 _DELETION_MARGIN = 60.0
@@ -59,6 +62,7 @@ class Workload:
     def __init__(self, context: WorkloadContext, pod: KubernetesPod) -> None:
         self._context = context
         self._pod = pod
+        self._pins = context.pins((pod.name, ""))
         self._rivalries: Sequence[str] = ()
 
     async def check_names(self) -> None:
@@ -83,14 +87,35 @@ class Workload:
     async def check_images(self) -> None:
         """Raise `Refusal` if it is known without a pull that a new version would lose the data of its images."""
         if await self._ships_new_version():
-            refuse_uncovered(self._pod.name, self._pod.applications, await self._context.images.known(self._pod))
+            refuse_uncovered(self._pod.name, self._pod.applications, await self._context.images.known(self._pinned()))
 
     async def read_images(self, report: Report) -> Facts:
-        """What the pod's images declare. Raises `Refusal` if one is missing, or a new version would lose its data."""
-        facts = await self._context.images.read(self._pod, report)
+        """What the pod's images declare; their tags are pinned on the way.
+
+        Raises:
+            Refusal: an image is missing, or a new version would lose its data.
+        """
+        self._pins.remember(running_digests(await self.replicas()))
+        facts = await self._context.images.read(self._pinned(), report)
         if await self._ships_new_version():
             refuse_uncovered(self._pod.name, self._pod.applications, facts)
+        self._pins.remember(
+            {each.image: facts[each.name].digest for each in self._pod.applications if each.name in facts}
+        )
         return facts
+
+    async def completed(self, manifest: Manifest, report: Report) -> Manifest:
+        """The declared workload with what follows from its images. Raises the errors of `read_images`."""
+        return with_pins(with_image_volumes(manifest, self._pod, await self.read_images(report)), self._pins.pinned)
+
+    async def replicas(self) -> Sequence[PodRow]:
+        """The replicas that have not ended."""
+        path, labels = self._context.path("v1", "pods"), self._context.tenant.selector(self._pod.name)
+        return active_pods(await (await self._context.cluster()).list(path, PodRow, labels=labels))
+
+    def _pinned(self) -> KubernetesPod:
+        pinned = (each.model_copy(update={"image": self._pins.pinned(each.image)}) for each in self._pod.applications)
+        return self._pod.model_copy(update={"applications": tuple(pinned)})
 
     async def _ships_new_version(self) -> bool:
         if not (self._context.ships and self._context.exists()):
@@ -126,7 +151,10 @@ class Workload:
             report(warning, "warning")
         cluster, live = await self._context.cluster(), await self.live()
         if desired is not None and _needs_new_template(desired, live.get(desired["kind"])):
-            desired = with_image_volumes(desired, self._pod, await self.read_images(report))
+            desired = await self.completed(desired, report)
+            if has_host_data(self._pod):
+                nodes = [replica.spec.node_name for replica in await self.replicas()]
+                desired = near_its_data(desired, live.get(desired["kind"]), nodes)
         for kind in [live_kind for live_kind in live if not desired or live_kind != desired["kind"]]:
             await _remove(cluster, kind, live[kind], report)
         if desired is not None:
@@ -219,7 +247,7 @@ def _update_change(name: str, desired: Manifest, live: Object) -> list[Change]:
 
 
 def _differs(desired: Manifest, live: Object) -> bool:
-    if _digest(live) != digest_of(desired) or _needs_recreate_strategy(desired, live):
+    if _digest(live) != digest_of(desired) or _needs_recreate_strategy(desired, live) or pulls_at_every_start(live):
         return True
     if desired["kind"] == "Pod":
         # A bare pod that has ended, for example because it was evicted, is not restarted by Kubernetes.
@@ -229,7 +257,7 @@ def _differs(desired: Manifest, live: Object) -> bool:
 
 def _needs_new_template(desired: Manifest, live: Object | None) -> bool:
     """Whether more than the number of replicas is written; a bare pod that has ended is created again."""
-    if live is None or _digest(live) != digest_of(desired):
+    if live is None or _digest(live) != digest_of(desired) or pulls_at_every_start(live):
         return True
     return desired["kind"] == "Pod" and _differs(desired, live)
 

@@ -42,6 +42,10 @@ class Instances(Protocol):
         """The version that runs or should, if any."""
         ...
 
+    async def digests(self) -> Mapping[str, str]:
+        """The digests of the images that the instances run, by image, as far as they are known."""
+        ...
+
     async def previous(self) -> Installed | None:
         """The version that is kept to go back to, if any."""
         ...

@@ -17,12 +17,14 @@ KEPT_VERSIONS = 20
 
 _VERSIONS, _TRIAL, _REQUEST = "deployed-versions", "version-on-trial", "roll-back"
 _KEPT_COPY, _TAKING_BACK = "kept-copy", "taking-back"
+_NEW_PINS = "new-pins"
 
 
 class Version(msgspec.Struct, frozen=True):
     """A version; the document of the deployment with the number `run` declares it.
 
     `images` are by application, and `since` is in seconds since the epoch. A roll-back leads to the `previous` number.
+    `pins` are the digests that its tags stand for, by image.
     """
 
     digest: str
@@ -33,6 +35,7 @@ class Version(msgspec.Struct, frozen=True):
     number: int = 0
     previous: int = 0
     was_watched: bool = False
+    pins: dict[str, str] = {}
 
 
 class Copy(msgspec.Struct, frozen=True):
@@ -101,8 +104,25 @@ class VersionRecord:
 
     def new_version(self, digest: str, images: Mapping[str, str]) -> Version:
         """The version that the active run installs."""
-        run = self.store.deployments.latest(self.environment)
-        return Version(digest, dict(images), run.number if run else 0, time.time(), self.store.caller)
+        return Version(digest, dict(images), self._run_number(), time.time(), self.store.caller)
+
+    def _run_number(self) -> int:
+        return run.number if (run := self.store.deployments.latest(self.environment)) else 0
+
+    @property
+    def new_pins(self) -> dict[str, str]:
+        """The digests of the tags that the active run ships, or an interrupted one. Those of a failed one are void."""
+        stored = self._read(_NEW_PINS)
+        return stored["pins"] if stored and (stored["run"] == self._run_number() or self.trial) else {}
+
+    def pin(self, image: str, digest: str) -> None:
+        """Note the digest of a tag, for the current version if that has the tag."""
+        versions = self.versions
+        if versions and image in versions[-1].images.values() and self.returns_to is None:
+            pinned = msgspec.structs.replace(versions[-1], pins=versions[-1].pins | {image: digest})
+            self._write(_VERSIONS, [*versions[:-1], pinned])
+        else:
+            self._write(_NEW_PINS, {"run": self._run_number(), "pins": self.new_pins | {image: digest}})
 
     def note_unrecorded(self, digest: str, images: Mapping[str, str]) -> None:
         """Begin the record with the version that an earlier release has installed, as of its last success."""

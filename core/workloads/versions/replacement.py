@@ -14,11 +14,13 @@ from dataclasses import dataclass
 from msgspec.structs import replace
 
 from core.engine.step import Change, Loss, Report
+from core.model.schema.image_names import full_name
 from core.support.deadlines import awaiting_turn
 from core.support.errors import Transient, Trouble
 from core.workloads.versions.data import Data, moment
 from core.workloads.versions.instances import Installed, Instances
-from core.workloads.versions.records import Copy, Target, Trial, VersionRecord
+from core.workloads.versions.pins import Pins
+from core.workloads.versions.records import Copy, Target, Trial, Version, VersionRecord
 from core.workloads.versions.watch import BadVersion
 
 _NO_FALLBACK = "it stays, as the version before it has never been ready"
@@ -78,6 +80,7 @@ class Replacement:
             # The version of an interrupted replacement has turned out well.
             await self._accept()
         self.record.note_unrecorded(installed.digest, installed.images)
+        Pins(self.record).remember(await self.instances.digests())
         await self._drop_trial()
         await self.instances.keep()
 
@@ -95,7 +98,7 @@ class Replacement:
             await self._take_kept_copy(report)
         yield
         if desired is not None and is_new:
-            self.record.accept(self.record.new_version(desired.digest, desired.images))
+            self.record.accept(self._with_pins(self.record.new_version(desired.digest, desired.images)))
         await self._drop_trial()
         await self.instances.forget_previous()
 
@@ -179,7 +182,15 @@ class Replacement:
 
     async def _gets_new_image(self, desired: Installed | None) -> bool:
         old = await self._old_version() if desired and any(each.volumes for each in self.data.applications) else None
-        return old is not None and desired is not None and not set(desired.images.values()) <= set(old.images.values())
+        return old is not None and desired is not None and not self._bytes_of(desired) <= self._bytes_of(old)
+
+    def _bytes_of(self, version: Installed) -> set[str]:
+        """Two names of one image count as the same, except in a rollback, where a tag may get its earlier digest."""
+        pins = Pins(None if self.is_roll_back else self.record)
+        return {full_name(pins.pinned(image)) for image in version.images.values()}
+
+    def _with_pins(self, version: Version) -> Version:
+        return replace(version, pins=Pins(self.record).of(version.images.values()))
 
     async def _old_version(self) -> Installed | None:
         return await self.instances.previous() or await self.instances.installed()
@@ -224,7 +235,7 @@ class Replacement:
         if trial := self.record.trial:
             is_roll_back = bool(self.record.returns_to)
             await self._settle_copy(trial)
-            self.record.accept(replace(trial.version, was_watched=True))
+            self.record.accept(self._with_pins(replace(trial.version, was_watched=True)))
             if is_roll_back or trial.copy is not None:
                 self.record.offer_kept_copy()
         await self.instances.forget_previous()

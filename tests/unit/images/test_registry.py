@@ -76,7 +76,7 @@ async def test_a_missing_tag_and_a_damaged_configuration_are_errors(registry: Re
 async def test_a_login_is_exchanged_for_a_token_but_never_sent_to_a_mirror(registry: Registry) -> None:
     registry.is_private, downloads = True, Downloads(LOGIN)
     try:
-        assert b"/data" in await configuration(downloads, manifest_url("team/db:1", registry.url))
+        assert b"/data" in (await configuration(downloads, manifest_url("team/db:1", registry.url)))[1]
     finally:
         await downloads.close()
     with pytest.raises(Trouble, match="401"):

@@ -5,9 +5,9 @@ from __future__ import annotations
 from core.model.hiding import without_secrets
 from core.model.schema.container import Application
 from core.model.schema.pod import KubernetesPod
-from core.workloads.docker.applications import summarise_container
 from core.workloads.docker.configuration import Placement, container_configuration
 from core.workloads.docker.labels import Owner
+from core.workloads.docker.plan_summary import summarise_container
 from core.workloads.pods.plan_summary import summarise_object
 from core.workloads.pods.rendering import workload_manifest
 

@@ -6,8 +6,9 @@ import pytest
 
 from core.model.schema.container import Application
 from core.model.schema.pod import KubernetesPod
-from core.workloads.docker import applications, labels
+from core.workloads.docker import labels
 from core.workloads.docker.configuration import Placement, container_configuration
+from core.workloads.docker.plan_summary import summarise_container
 from core.workloads.pods.plan_summary import summarise_object
 from core.workloads.pods.rendering import Manifest, workload_manifest
 
@@ -29,7 +30,7 @@ def _workload(application: Application) -> Manifest | None:
 def test_a_password_is_hidden_and_other_arguments_are_shown(words: tuple[str, ...]) -> None:
     application = _application(*words, "--user", "shop")
     body = container_configuration(labels.Owner("lab", "box"), application, VALUES, Placement("10.0.0.2", {}))
-    for text in (summarise_object(_workload(application)), applications.summarise_container(body)):
+    for text in (summarise_object(_workload(application)), summarise_container(body)):
         assert "SAMPLE" not in text
         assert "argument shop" in text
 

@@ -19,12 +19,13 @@ from core.store.vault import mask_secrets
 from core.support.errors import NotFound, Refusal, Transient, Trouble
 from core.workloads.jobs.runs import KEPT, AlreadyRunning, Launch, Run, Versions
 from core.workloads.pods.context import WorkloadContext
-from core.workloads.pods.image_volumes import with_image_volumes, with_mounts_of
+from core.workloads.pods.image_volumes import with_mounts_of
 from core.workloads.pods.jobs import history
 from core.workloads.pods.jobs.manifests import BATCH, JOB, JOB_OF, TIME_TO_START, base_name, job_manifest, pod_spec_of
 from core.workloads.pods.jobs.terminal import attached
 from core.workloads.pods.missing_images import GRACE
 from core.workloads.pods.ownership import labels_of
+from core.workloads.pods.pinning import with_pins_of
 from core.workloads.pods.rendering import API_VERSIONS, Manifest, digest_of, workload_manifest
 from core.workloads.pods.rollout import unavailable_images
 from core.workloads.pods.workload import Workload, workload_path
@@ -60,12 +61,13 @@ class PodJobs:
         return workload_manifest(self._pod, variables, self._tenant) or {}
 
     async def start_declared(self, application: Application, launch: Launch) -> str:
-        facts = await Workload(self._context, self._pod).read_images(lambda *_: None)
-        return await self._start(launch, with_image_volumes(self.declared(generate=True), self._pod, facts))
+        workload = await Workload(self._context, self._pod).completed(self.declared(generate=True), lambda *_: None)
+        return await self._start(launch, workload)
 
     async def as_installed(self, *, generate: bool) -> Manifest:
-        """The declared workload, with the mounts that it has got for the volumes of its images."""
-        return with_mounts_of(self.declared(generate=generate), await self._live())
+        """The declared workload, with the digests of its images and the mounts that it has got for their volumes."""
+        live = await self._live()
+        return with_pins_of(with_mounts_of(self.declared(generate=generate), live), live)
 
     @asynccontextmanager
     async def attach(self, application: Application, launch: Launch) -> AsyncIterator[Terminal]:

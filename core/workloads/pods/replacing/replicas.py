@@ -25,6 +25,7 @@ from core.workloads.images import ImageUnavailable, UncoveredVolume
 from core.workloads.pods.claim_writers import is_single_writer, stop_replicas
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import apply_owned
+from core.workloads.pods.pinning import declared_image, running_digests, with_pins
 from core.workloads.pods.plan_summary import pod_spec
 from core.workloads.pods.process_settings import following_its_data
 from core.workloads.pods.readiness import diagnose
@@ -66,6 +67,9 @@ class Replicas:
     async def installed(self) -> Installed | None:
         return version_of(await self._live())
 
+    async def digests(self) -> Mapping[str, str]:
+        return running_digests(await self._pods())
+
     async def previous(self) -> Installed | None:
         return version_of(next(iter(await self._previous.read()), None))
 
@@ -102,7 +106,7 @@ class Replicas:
         owners = {row.spec.node_name: row.metadata for row in await self._pods() if pod_ready(row)}
         pods = {
             node: {"metadata": {"name": owner.name, "uid": owner.uid, "namespace": owner.namespace}}
-            | {"spec": pod_spec(desired)}
+            | {"spec": pod_spec(with_pins(desired, self._context.pins((self._pod.name, "")).pinned))}
             for node, owner in owners.items()
         }
         problems = await asyncio.gather(*(pull_problem(cluster, node, pod, report) for node, pod in pods.items()))
@@ -250,15 +254,15 @@ class Replicas:
         return self._chosen(live), desired
 
     async def _pods(self) -> Sequence[PodRow]:
-        path, labels = self._context.path("v1", "pods"), self._context.tenant.selector(self._pod.name)
-        return active_pods(await (await self._context.cluster()).list(path, PodRow, labels=labels))
+        return await self._workload.replicas()
 
 
 def version_of(workload: Object | None) -> Installed | None:
     """The version of a workload; one that a manifest has left behind has none."""
     if workload is None or not _digest(workload):
         return None
-    return Installed(_digest(workload), {each["name"]: each["image"] for each in pod_spec(workload)["containers"]})
+    images = {each["name"]: declared_image(workload, each["image"]) for each in pod_spec(workload)["containers"]}
+    return Installed(_digest(workload), images)
 
 
 def _digest(workload: Object) -> str:
@@ -266,7 +270,7 @@ def _digest(workload: Object) -> str:
 
 
 def _images(workload: Object) -> set[str]:
-    return {container["image"] for container in pod_spec(workload)["containers"]}
+    return {declared_image(workload, container["image"]) for container in pod_spec(workload)["containers"]}
 
 
 def _is_decided(wanted: int, digest: str, rows: Sequence[PodRow]) -> bool:
