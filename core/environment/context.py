@@ -141,6 +141,12 @@ class EnvironmentContext:
         await self.artifacts.close()
         await self.cloud.close()
 
+    @property
+    def scaled_pod(self) -> str:
+        """The pod whose number of replicas this run changes, or ""."""
+        is_pod = any(pod.name == self.acts_on for pod in self.environment.pods())
+        return self.acts_on if self.acts_on and is_pod and not self.rolling_back else ""
+
     def keep_as_installed(self, *, rebuild: bool = False) -> None:
         """From the next `observe` on, deployments keep versions and machines, and remove nothing; see `AsInstalled`."""
         self.as_installed, self.acts_on = AsInstalled(rebuild), ""

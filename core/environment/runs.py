@@ -238,6 +238,14 @@ def discards_containers(environment: Environment, place: str, action: str) -> bo
     return action.startswith("recreate-") or isinstance(environment.component(place.partition("/")[0]), KubernetesPod)
 
 
+def creates_from_document(environment: Environment, place: str, action: str) -> bool:
+    """Whether a live action creates containers itself, because no controller has their template."""
+    if not action.startswith("recreate-"):
+        return False
+    holder = environment.component(place.partition("/")[0])
+    return not isinstance(holder, KubernetesPod) or holder.effective_workload == "Pod"
+
+
 async def live_graph(context: EnvironmentContext, component: str, application: str, action: str) -> Graph:
     """The step of an action that does not change the document; anonymous volumes count if the context is observed."""
     holder = context.environment.component(component)

@@ -7,11 +7,11 @@ from contextlib import asynccontextmanager
 
 from core.actions.declared import ROLLBACKS, UPKEEP
 from core.backend.records import Records
-from core.environment.applications.roll_back import rolled_back
+from core.environment.applications.roll_back import as_running, refuse_unfinished, rolled_back
 from core.environment.context import EnvironmentContext
 from core.environment.plan.volumes import nodes_with_data
 from core.environment.restricted_deployment import stored_choice
-from core.environment.runs import FEWER_WORKERS, LIVE, REPLACE, SCALINGS
+from core.environment.runs import FEWER_WORKERS, LIVE, REPLACE, SCALINGS, creates_from_document
 from core.model.environment import Environment
 from core.model.scaling import ScalingLimit, without_a_worker
 from core.store.machines import MachineRecord
@@ -34,6 +34,9 @@ async def action_context(
         desired = _document_after(desired, place, name)
     if name == FEWER_WORKERS:
         desired = await _without_workers(records, deployed, place, times)
+    if name.startswith("scale-pod-") or creates_from_document(deployed, place, name):
+        refuse_unfinished(records.store, deployed, place)
+        desired = as_running(records.store, deployed, place) if name in LIVE else desired
     desired, targets = rolled_back(records.store, deployed, place, name) if name in ROLLBACKS else (desired, {})
     for component, _ in targets:
         records.refuse_guarded(name, environment, component)

@@ -33,7 +33,6 @@ from core.engine.run import Run
 from core.engine.step import Level
 from core.engine.witness import NO_WITNESS, Witness
 from core.environment.alerts.marks import marking_run
-from core.environment.applications.roll_back import refuse_failed_version
 from core.environment.backups.scheduled.keeping import KeysFirst, keep_small_part
 from core.environment.context import EnvironmentContext
 from core.environment.costs.witness import Visitors
@@ -179,8 +178,6 @@ class ForegroundRuns:
 
     async def _live(self, context: EnvironmentContext, record: EnvironmentRecord, place: str, name: str) -> Run:
         holder, application = self._records.application_host(context.environment, place)
-        if name.startswith("recreate-"):
-            refuse_failed_version(context.store, context.name, holder, application)
         await context.observe()
         refuse_foreign_machines(context)
         return live_action(context, record, holder.name, application, name)

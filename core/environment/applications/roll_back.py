@@ -20,7 +20,6 @@ from core.model.earlier_versions import (
 )
 from core.model.environment import Environment
 from core.model.ports.connections import ApplicationHost, Unit, application_hosts, deployment_unit
-from core.model.schema.pod import KubernetesPod
 from core.store.documents import parse_stored
 from core.store.store import Store
 from core.support.errors import Refusal
@@ -36,13 +35,7 @@ def rolled_back(store: Store, deployed: Environment, place: str, action: str) ->
     Raises:
         Refusal: there is no earlier version, or it does not fit the rest of the document.
     """
-    component, _, application = place.partition("/")
-    units = [
-        unit
-        for unit in _units(application_hosts(deployed)[component])
-        if "" in (application, unit[1]) or application == unit[1]
-    ]
-    histories = [_History(VersionRecord(store, deployed.name, unit), deployed, action == ROLLBACK) for unit in units]
+    histories = [_History(record, deployed, action == ROLLBACK) for record in _records(store, deployed, place)]
     if not (targets := _unfinished(histories) or _changed_last(histories)):
         fix = f"`gondolier rollback {deployed.name}/{place} --list` shows those that are recorded"
         raise Refusal("there is no earlier version", where=place, fix=fix)
@@ -52,6 +45,14 @@ def rolled_back(store: Store, deployed: Environment, place: str, action: str) ->
             history = unit and _History(VersionRecord(store, deployed.name, unit), deployed, action == ROLLBACK)
             targets |= _joining(history, path, document.attachments[path], place)
     return _checked(_with_targets(store, deployed, targets), place), targets
+
+
+def _records(store: Store, deployed: Environment, place: str) -> list[VersionRecord]:
+    component, _, application = place.partition("/")
+    units = (
+        unit for unit in _units(application_hosts(deployed)[component]) if application in ("", unit[1] or application)
+    )
+    return [VersionRecord(store, deployed.name, unit) for unit in units]
 
 
 def _with_targets(store: Store, document: Environment, targets: Mapping[Unit, Target]) -> Environment:
@@ -163,16 +164,17 @@ class _History:
         return bool(applications_of(document, unit)) and not is_same_version(self.deployed, document, unit)
 
 
-def refuse_failed_version(store: Store, environment: str, host: ApplicationHost, application: str) -> None:
-    """Raises `Refusal` if recreating from the document would replace a running image by one that has failed."""
-    is_from_document = not isinstance(host, KubernetesPod) or host.effective_workload == "Pod"
-    if not is_from_document or store.environments.require(environment).status != "deploy failure":
-        return
-    for declared in (each for each in host.applications if application in ("", each.name)):
-        current = VersionRecord(store, environment, deployment_unit(host, declared)).current
-        if current and current.images.get(declared.name, declared.image) != declared.image:
-            what = f"the document has {declared.image}, whose deployment has failed"
-            raise Refusal(what, where=host.name, fix=f"first `gondolier rollback {environment}/{host.name}`, or deploy")
+def as_running(store: Store, deployed: Environment, place: str) -> Environment:
+    """The document with the versions that run at "COMPONENT" or "HOST/APPLICATION", in place of any that have failed."""
+    histories = [_History(record, deployed, with_data=False) for record in _records(store, deployed, place)]
+    return _with_targets(store, deployed, _unfinished(histories))
+
+
+def refuse_unfinished(store: Store, deployed: Environment, place: str) -> None:
+    """Raises `Refusal` while a version is on trial there, or a rollback is half done: more of it must not start."""
+    if any(record.trial or record.returns_to for record in _records(store, deployed, place)):
+        fix = f"first `gondolier deploy {deployed.name}`, or `gondolier rollback {deployed.name}/{place}`"
+        raise Refusal("its last change of version is not finished", where=place, fix=fix)
 
 
 def deployed_versions(store: Store, environment: str, host: ApplicationHost) -> list[DeployedVersion]:

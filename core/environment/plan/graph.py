@@ -49,6 +49,8 @@ from core.environment.steps.clusters import steps_of_cluster
 from core.environment.steps.passwords import with_passwords
 from core.model.phases import Extent, Phase
 
+_OF_SCALING = (Phase.POLICIES, Phase.WORKLOAD, Phase.APPLICATION_READY)
+
 
 async def deployment_graph(context: EnvironmentContext, restore: VolumeRestore | None = None) -> Graph:
     """The graph of a deployment, which may `restore` a backup's volumes.
@@ -115,6 +117,8 @@ def _is_asked_for(context: EnvironmentContext, step: Step) -> bool:
     if context.rolling_back:
         places = tuple("/".join(filter(None, unit)) + "/" for unit in context.rolling_back)
         return step.phase.extent is Extent.APPLICATION and step.id.startswith(places)
+    if context.scaled_pod:
+        return step.component == context.scaled_pod and step.phase in _OF_SCALING
     unasked = (Phase.SETTINGS, Phase.REMOVE_OBJECTS, Phase.REMOVE_PODS)
     return step.component == context.acts_on and step.phase not in unasked
 

@@ -40,8 +40,12 @@ async def recreate_containers(
 ) -> None:
     """Remove and recreate the applications' containers; ports, addresses and named volumes are kept.
 
-    Raises the same errors as `restart_containers`.
+    Raises the same errors as `restart_containers`, and a `Refusal` if that would start another version.
     """
+    for application in applications:
+        if await ContainerStep(context, application).would_be_replaced():
+            what = f"a new container of {application.name} would be another version, as after a change of a secret"
+            raise Refusal(what, where=context.host.name, fix="deploy the environment, or use `restart-containers`")
     await _run_on_containers(context, applications, report, _recreate)
     await _wait_until_ready(context, applications, report, timeout)
 

@@ -116,11 +116,17 @@ class ContainerStep:
 
     async def is_new_version(self) -> bool:
         """Whether the application has no container, or one of another declaration."""
-        if not self._context.exists():
-            return True
+        return not self._context.exists() or bool(await self._actions() - {"start"})
+
+    async def would_be_replaced(self) -> bool:
+        """Whether the application has a container of another declaration."""
+        return "update" in await self._actions()
+
+    async def _actions(self) -> set[str]:
         async with self._context.engine() as engine:
-            changes = await self._changes(engine, await engine.containers(self._context.owner))
-        return any(change.action != "start" for change in changes)
+            return {
+                change.action for change in await self._changes(engine, await engine.containers(self._context.owner))
+            }
 
     async def configuration(self, *, generate: bool = True) -> Configuration:
         """The request body of the declared container."""

@@ -51,7 +51,8 @@ class WorkloadContext:
     `lists` shares requests between the steps of all pods. `raw_objects` are kind and name of the objects that manifests
     declare in the pods' namespace. The plan of a context that `is_blind` gives no template a secret or the cluster.
     Without `rollouts`, a new version is not watched. Only a run that `ships` the document's versions refuses one for
-    what its `images` declare; others bring back what has run before.
+    what its `images` declare; others bring back what has run before. Of the pod that a run `scales`, only the number
+    of replicas changes.
     """
 
     sources: ValueSources
@@ -62,6 +63,7 @@ class WorkloadContext:
     record: Callable[[str, Sequence[Endpoint]], None]
     images: PodImages
     ships: bool = True
+    scales: str = ""
     ports: AvailablePorts = ALL_PORTS
     tenant: Tenant = SOLE_TENANT
     publish: PublicService = "LoadBalancer"

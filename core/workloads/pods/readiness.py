@@ -31,6 +31,7 @@ from core.workloads.pods.rollout import (
     replica_failure,
     unready_reasons,
 )
+from core.workloads.pods.scaling import scaled_workload
 from core.workloads.variables import Variables
 
 _LAST_EVENTS = 5
@@ -66,12 +67,14 @@ class Readiness:
 
     async def _rollout(self) -> RolloutStatus:
         try:
-            self._digest = self._declared_digest()
+            self._digest = await self._wanted_digest()
         except Unknown:
             return RolloutStatus(0, 0, False)
         return await self._live_rollout() if self._context.exists() else RolloutStatus(0, 0, False)
 
-    def _declared_digest(self) -> str:
+    async def _wanted_digest(self) -> str:
+        if self._context.scales == self._pod.name:
+            return digest_of(await scaled_workload(self._context, self._pod))
         manifest = workload_manifest(
             self._pod, self._context.variables(self._pod, generate=False), self._context.tenant
         )
@@ -79,7 +82,7 @@ class Readiness:
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         cluster = await self._context.cluster()
-        self._digest = self._declared_digest()
+        self._digest = await self._wanted_digest()
         try:
             tenant = self._context.tenant
             async with (

@@ -27,6 +27,7 @@ from core.workloads.pods.publishing import Publishing
 from core.workloads.pods.readiness import Readiness, deadline_for
 from core.workloads.pods.removal import PodRemoval
 from core.workloads.pods.replacing.steps import with_replacement
+from core.workloads.pods.scaling import Scaling
 from core.workloads.pods.secrets_and_files import SecretsAndFiles
 from core.workloads.pods.services import Services
 from core.workloads.pods.workload import Workload
@@ -49,6 +50,7 @@ def _steps(context: WorkloadContext, pod: KubernetesPod, timeout: float) -> list
     name, claims, workload = pod.name, Claims(context, pod), Workload(context, pod)
     services, settings = Services(context, pod), SecretsAndFiles(context, pod)
     hooks = _hooks(context, pod, workload, timeout)
+    is_scaled = context.scales == name
     timeout += extra_time_to_stop(pod)
     checks = (claims.check_names, settings.check_names, workload.check_names, workload.check_images)
     advice = {
@@ -70,14 +72,16 @@ def _steps(context: WorkloadContext, pod: KubernetesPod, timeout: float) -> list
         step(Phase.POLICIES, f"autoscaler and disruption budget of {name}", Policies(context, pod)),
         *(start_step(hook, name) for hook in hooks),
         *version_steps(context, pod),
-        step(Phase.WORKLOAD, f"{pod.effective_workload} {name}", workload, 180.0),
+        step(
+            Phase.WORKLOAD, f"{pod.effective_workload} {name}", Scaling(context, pod) if is_scaled else workload, 180.0
+        ),
         step(Phase.APPLICATION_READY, f"{name} is ready", Readiness(context, pod, timeout), deadline_for(timeout)),
         *schedule_steps(context, pod),
         *_address_steps(context, pod),
         step(Phase.ENDPOINTS, f"endpoints of {name}", Endpoints(context, pod)),
         *(finish_step(hook, name) for hook in hooks),
     ]
-    return with_replacement(context, pod, steps, timeout)
+    return steps if is_scaled else with_replacement(context, pod, steps, timeout)
 
 
 def _address_steps(context: WorkloadContext, pod: KubernetesPod) -> list[Step]:
