@@ -200,8 +200,7 @@ def scaling(context: EnvironmentContext, record: EnvironmentRecord, action: str)
             request_replacement(context.store, context.replacing)
             context.replacing = None
         for unit, target in context.rolling_back.items():
-            if (versions := VersionRecord(context.store, context.name, unit)).current != target.version:
-                versions.request_roll_back(target.version, document)
+            VersionRecord(context.store, context.name, unit).request_roll_back(target, document)
         if context.rolling_back:
             save_images(context.store, context.name, images_after(context.store, context.environment))
 

@@ -17,7 +17,7 @@ KEPT_VERSIONS = 20
 
 _VERSIONS, _TRIAL, _REQUEST = "deployed-versions", "version-on-trial", "roll-back"
 _KEPT_COPY, _TAKING_BACK = "kept-copy", "taking-back"
-_NEW_PINS = "new-pins"
+_NEW_PINS, _DATA_REQUEST = "new-pins", "roll-back-data"
 
 
 class Version(msgspec.Struct, frozen=True):
@@ -145,17 +145,37 @@ class VersionRecord:
         with self.store.transaction():
             self._write(_VERSIONS, versions[-KEPT_VERSIONS:])
             self._write(_REQUEST, None)
+            self._write(_DATA_REQUEST, None)
             self.set_trial(None)
 
     @property
     def returns_to(self) -> Version | None:
         """The version to which an unfinished roll-back leads, as long as the document is the one that it wrote."""
-        request, document = self._read(_REQUEST), self.store.environments.require(self.environment).document
-        is_valid = request and request["document"] == _digest(document or "")
-        return next((version for version in self.versions if is_valid and version.number == request["to"]), None)
+        request = self._request(_REQUEST)
+        return next((version for version in self.versions if request and version.number == request["to"]), None)
 
-    def request_roll_back(self, version: Version, document: str) -> None:
-        self._write(_REQUEST, {"to": version.number, "document": _digest(document)})
+    @property
+    def requested_copy(self) -> Copy | None:
+        """The copy that an unfinished roll-back has yet to take, unless a restore has brought other data since."""
+        request = self._request(_DATA_REQUEST)
+        copy = self.kept_copy if request else None
+        return copy if copy and copy.stamp == request["stamp"] and not self._is_restored(request["since"]) else None
+
+    def request_roll_back(self, target: Target, document: str) -> None:
+        """Store all that a later run needs to finish the roll-back which deploys this document."""
+        copy, request = self.kept_copy if target.takes_data else None, {"document": _digest(document)}
+        self._write(_DATA_REQUEST, copy and request | {"stamp": copy.stamp, "since": time.time()})
+        if self.current != target.version:
+            self._write(_REQUEST, request | {"to": target.version.number})
+
+    def _request(self, key: str) -> Any:
+        request = self._read(key)
+        document = self.store.environments.require(self.environment).document if request else ""
+        return request if request and request["document"] == _digest(document or "") else None
+
+    def _is_restored(self, since: float) -> bool:
+        runs = self.store.deployments.list(self.environment)
+        return any(run.started > since and run.action.startswith("restore") for run in runs)
 
     @property
     def kept_copy(self) -> Copy | None:
@@ -174,14 +194,9 @@ class VersionRecord:
     @property
     def half_taken_copy(self) -> Copy | None:
         """The copy that an interrupted run was taking back, unless a restore has brought other data since."""
-        if not (intent := self._read(_TAKING_BACK)):
+        if not (intent := self._read(_TAKING_BACK)) or self._is_restored(intent["since"]):
             return None
-        later = (run for run in self.store.deployments.list(self.environment) if run.started > intent["since"])
-        return (
-            None
-            if any(run.action.startswith("restore") for run in later)
-            else msgspec.convert(intent["copy"], decodable(Copy))
-        )
+        return msgspec.convert(intent["copy"], decodable(Copy))
 
     def begin_taking_back(self, copy: Copy | None) -> None:
         self._write(_TAKING_BACK, copy and {"copy": copy, "since": time.time()})

@@ -44,7 +44,8 @@ class Replacement:
 
     @property
     def takes_data_back(self) -> bool:
-        return self.target is not None and self.target.takes_data
+        """Whether this roll-back takes the kept copy, or an interrupted one was to take it."""
+        return self.target.takes_data if self.target else self.record.requested_copy is not None
 
     async def data_changes(self, desired: Installed | None) -> list[Change]:
         """For a plan: the copies that are made, and the one that is taken back."""
@@ -67,7 +68,11 @@ class Replacement:
         return await self.data.warnings() if await self._gets_new_image(desired) else []
 
     async def losses(self) -> Sequence[Loss]:
-        return await self.data.losses(copy) if (copy := self._copy_to_take()) else ()
+        """What an interrupted roll-back loses was accepted, unless the application runs and may have written more."""
+        if (copy := self._copy_to_take()) is None:
+            return ()
+        losses = await self.data.losses(copy)
+        return () if self.target is None and await self.instances.is_stopped() else losses
 
     async def keep_running_version(self) -> None:
         """Make sure that the last good version is kept, before anything of it changes."""

@@ -14,7 +14,7 @@ from core.model.document import dump, parse
 from core.model.environment import Environment
 from core.store.store import Store
 from core.support.errors import Refusal
-from core.workloads.versions.records import VersionRecord
+from core.workloads.versions.records import Target, VersionRecord
 
 OLD, NEW = (f"sha256:{digit * 64}" for digit in "12")
 
@@ -66,7 +66,7 @@ def test_each_roll_back_goes_one_further_and_a_killed_one_is_repeated(store: Sto
     for tag in (1, 2, 3):
         deploy(store, document(app("aa", tag)), "aa")
     record, text = VersionRecord(store, "lab", ("box", "aa")), dump(back(store)[0])
-    record.request_roll_back(record.versions[1], text)
+    record.request_roll_back(Target(record.versions[1], takes_data=False), text)
     deploy(store, text, action="rollback")
     assert images(back(store)[0]) == ["aa:2"]
     deploy(store, text, "aa", action="rollback")
