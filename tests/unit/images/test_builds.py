@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from core.api.local.images.builders import Builder
+from core.model.schema.image_reference import ImageBuild
 from core.store.images.keeping import find_image
 from core.support.programs import run
 from tests.buildah import buildah_variables, needs_buildah
@@ -64,3 +65,29 @@ async def test_a_build_that_cannot_work_says_why(project: Project, monkeypatch: 
     monkeypatch.setenv("PATH", str(project.folder))
     monkeypatch.delenv("GONDOLIER_BUILDER")
     assert "has no docker or podman or buildah" in (await project.problems(BUILD))[0]
+
+
+DOCKER = """#!/bin/sh
+# Docker with a builder that keeps its result unless told to load it; an image's id is the page that it was built from.
+cd "$(dirname "$0")"
+for last; do :; done
+case "$*" in
+"build --help") echo "      --load" ;;
+build*--load*) while [ $# -gt 0 ]; do [ "$1" = --tag ] && cp "$last/page" "$2"; shift; done ;;
+"image inspect"*) cat "$last" ;;
+rmi*) rm "$last" ;;
+esac
+"""
+
+
+async def test_the_result_is_that_of_this_build_whatever_builder_docker_uses(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "docker").write_text(DOCKER)
+    (tmp_path / "docker").chmod(0o755)
+    (tmp_path / "Dockerfile").touch()
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    for page in ("one", "two"):
+        (tmp_path / "page").write_text(page)
+        assert await Builder("docker").build(ImageBuild(context="."), tmp_path, print) == page
+    assert len(list(tmp_path.glob("gondolier-build:*"))) == 1

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import hashlib
 import os
+import secrets
 import shutil
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
@@ -36,19 +37,35 @@ class Builder:
     program: str
 
     async def build(self, build: ImageBuild, folder: Path, output: Output) -> str:
-        """Build the image, and return its id."""
+        """Build the image, and return its id.
+
+        A name that only this build has leads to the id. `--iidfile` does not: with containerd's image store and
+        without attestations, Docker cannot resolve what it writes (docker/buildx, pull request 3952).
+        """
         options = list(self._options(build, folder))
         # Without a name, the program's own clean-up would delete the image and the cache of its layers.
         name = f"gondolier-build:{hashlib.sha256(repr([folder, options]).encode()).hexdigest()[:12]}"
+        own_name = f"{name}-{secrets.token_hex(6)}"
+        options += [*await self._loading(), "--tag", name, "--tag", own_name]
         try:
-            async for line in lines(
-                self.program, "build", *options, "--tag", name, str(folder), environment=_REPEATABLE
-            ):
+            async for line in lines(self.program, "build", *options, str(folder), environment=_REPEATABLE):
                 output(line)
         except Trouble as trouble:
             fix = f"a folder that `{self.program} build` builds; {VARIABLE} chooses among {', '.join(_PROGRAMS)}"
             raise Refusal(f"whose build has failed with {_cause(trouble.what)}", fix=fix) from None
-        return await self.identify(name)
+        identity = await self.identify(own_name)
+        # If another build of this folder has taken the name since, the image must keep its own until it is saved.
+        if await self.identify(name) == identity:
+            await run(self.program, "rmi", own_name)
+        return identity
+
+    async def _loading(self) -> list[str]:
+        """A buildx builder with the driver `docker-container` keeps its result unless told to load it.
+
+        Docker's classic builder refuses that option (docs.docker.com, "docker buildx build", "--load").
+        """
+        is_buildx = self.program == "docker" and "--load" in (await run("docker", "build", "--help")).stdout
+        return ["--load"] if is_buildx else []
 
     def _options(self, build: ImageBuild, folder: Path) -> Iterator[str]:
         yield f"--file={_dockerfile(build, folder)}"
