@@ -6,9 +6,9 @@ import posixpath
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from core.model.environment import Environment
 from core.model.schema.components import Component
 from core.model.schema.container import HostPathVolume
+from core.model.schema.declaration import Declaration
 from core.model.schema.docker_host import DockerStandaloneHost
 from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.pod import KubernetesPod
@@ -48,24 +48,24 @@ def data_paths(paths: Iterable[str]) -> list[str]:
     return sorted(path for path in data if not any(is_within(path, other) for other in data - {path}))
 
 
-def declared_host_paths(environment: Environment, name: str) -> list[str]:
+def declared_host_paths(environment: Declaration, name: str) -> list[str]:
     """The host paths that applications of a cluster or Docker host may write to, also those of the system."""
     return sorted({path for component in _applications_in(environment, name) for path in _paths_of(component)})
 
 
-def release_namespaces(environment: Environment, cluster: str) -> list[str]:
+def release_namespaces(environment: Declaration, cluster: str) -> list[str]:
     """The namespaces of a cluster's Helm releases, whose host paths show only in their pods."""
     releases = (each for each in _applications_in(environment, cluster) if isinstance(each, HelmRelease))
     return sorted({release.namespace or "default" for release in releases})
 
 
-def claim_pools(environment: Environment, cluster: str) -> dict[str, str]:
+def claim_pools(environment: Declaration, cluster: str) -> dict[str, str]:
     """The pool of each of a cluster's pods, or "", by its claims as "namespace/name"."""
     pods = sorted(environment.pods(cluster), key=lambda pod: bool(pod.pool))
     return {f"default/{claim}": pod.pool or "" for pod in pods for claim in pod.claims}
 
 
-def _applications_in(environment: Environment, name: str) -> Iterator[Component]:
+def _applications_in(environment: Declaration, name: str) -> Iterator[Component]:
     """A pod network's files describe one machine, and its agent writes them again."""
     for component in environment.components:
         if getattr(component, "cluster", component.name) == name and not getattr(component, "pod_network", False):
