@@ -25,6 +25,22 @@ def with_version(document: Environment, earlier: Environment, unit: Unit) -> Env
     return changed.model_copy(update={"attachments": {each.path: digests[each.path] for each in named_paths(changed)}})
 
 
+def with_names(earlier: Environment, former: Unit, present: Environment, unit: Unit) -> Environment:
+    """The earlier document, in which the unit `former` has the names of the present one that has succeeded it."""
+    old, new = ([each.name for each in applications_of(*place)] for place in ((earlier, former), (present, unit)))
+    gone, come = [name for name in old if name not in new], [name for name in new if name not in old]
+    names = dict(zip(gone, come, strict=True)) if len(gone) == len(come) else {}
+    if (host := application_hosts(earlier).get(former[0])) is None:
+        return earlier
+    others = (each for each in host.applications if each.name in old or each.name not in new)
+    applications = tuple(each.model_copy(update={"name": names.get(each.name, each.name)}) for each in others)
+    renamed = host.model_copy(update={"name": unit[0], "applications": applications})
+    components = (
+        renamed if each is host else each for each in earlier.components if each is host or each.name != unit[0]
+    )
+    return earlier.model_copy(update={"components": tuple(components)})
+
+
 def sharing_changes(before: Environment, after: Environment) -> dict[Unit | None, str]:
     """The units that name a path whose content differs, each with such a path; None stands for all else."""
     units = {path: deployment_unit(host, each) for path, host, each in after.applications()}

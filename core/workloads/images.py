@@ -12,6 +12,8 @@ from core.model.schema.container import Application
 from core.model.schema.pod import KubernetesPod
 from core.support.errors import Refusal
 
+IMAGE_FIX = "correct the image's name, push the image, or set the registry's credentials, then deploy again"
+
 Facts = Mapping[str, ImageFacts]
 """By application; one whose image could not be read is left out."""
 

@@ -27,8 +27,7 @@ from core.store.images.keeping import find_image
 from core.store.secrets import read_secret
 from core.store.surroundings import surroundings
 from core.support.errors import Transient, Trouble
-from core.workloads.images import Facts, ImageUnavailable
-from core.workloads.pods.replacing.watching import IMAGE_FIX
+from core.workloads.images import IMAGE_FIX, Facts, ImageUnavailable
 
 _FINAL = ("not found", "manifest unknown", "denied", "unauthorized", "no basic auth", "no match", "no such host")
 """The errors of a pull that a second attempt would get too."""

@@ -16,6 +16,7 @@ from core.model.earlier_versions import (
     files_of,
     is_same_version,
     sharing_changes,
+    with_names,
     with_version,
 )
 from core.model.environment import Environment
@@ -64,7 +65,7 @@ def _with_targets(store: Store, document: Environment, targets: Mapping[Unit, Ta
 def _with_target(record: VersionRecord, document: Environment, version: Version) -> Environment:
     """The document with this version. It names the image if the catalogue would give another one now."""
     unit = record.unit
-    document = with_version(document, _document_of(record, version), unit)
+    document = with_version(document, _document_of(record, version, document), unit)
     expanded = applications_of(expand_as_deployed(record.store, document), unit)
     for declared, whole in zip(applications_of(document, unit), expanded, strict=True):
         image = version.images.get(declared.name, whole.image)
@@ -73,15 +74,18 @@ def _with_target(record: VersionRecord, document: Environment, version: Version)
     return document
 
 
-def _document_of(record: VersionRecord, version: Version) -> Environment:
-    return parse_stored(record.store.deployments.numbered(record.environment, version.run).document, record.environment)
+def _document_of(record: VersionRecord, version: Version, present: Environment) -> Environment:
+    """The document that declares a version, with the names that its unit has in the `present` one."""
+    text = record.store.deployments.numbered(record.environment, version.run).document
+    earlier = parse_stored(text, record.environment)
+    return with_names(earlier, version.declared_as, present, record.unit) if version.declared_as else earlier
 
 
 def _joining(history: _History | None, path: str, digest: str, place: str) -> dict[Unit, Target]:
     """A document has one content for a file, so an application that shares it must go back too."""
     if history and (target := history.unfinished() or history.earlier()):
         unit = history.record.unit
-        if files_of(_document_of(history.record, target.version), unit).get(path) == digest:
+        if files_of(_document_of(history.record, target.version, history.deployed), unit).get(path) == digest:
             return {unit: target}
     what = f"`{path}` had other content then, and other parts of the document use it as it is now"
     raise Refusal(what, where=place, fix="change the document yourself, and deploy it")
@@ -145,10 +149,10 @@ class _History:
 
     def _target(self, version: Version) -> Target:
         copy, current = self.record.kept_copy, self.record.current
-        if not (self.with_data and copy and current and copy.images == version.images):
+        if not (self.with_data and copy and current and copy.is_of(version.images)):
             return Target(version, takes_data=False)
         is_offered = version == current and copy.offered_with == current.number
-        return Target(version, takes_data=is_offered or version.images != current.images)
+        return Target(version, takes_data=is_offered or not copy.is_of(current.images))
 
     def _is_in_force(self) -> bool:
         """Whether a run has succeeded with what the document declares now, since the current version came."""
@@ -160,12 +164,12 @@ class _History:
         )
 
     def _differs(self, version: Version) -> bool:
-        document, unit = _document_of(self.record, version), self.record.unit
+        document, unit = _document_of(self.record, version, self.deployed), self.record.unit
         return bool(applications_of(document, unit)) and not is_same_version(self.deployed, document, unit)
 
 
 def as_running(store: Store, deployed: Environment, place: str) -> Environment:
-    """The document with the versions that run at "COMPONENT" or "HOST/APPLICATION", in place of any that have failed."""
+    """The document with the versions that run at "COMPONENT" or "HOST/APPLICATION", in place of failed ones."""
     histories = [_History(record, deployed, with_data=False) for record in _records(store, deployed, place)]
     return _with_targets(store, deployed, _unfinished(histories))
 
@@ -185,7 +189,7 @@ def deployed_versions(store: Store, environment: str, host: ApplicationHost) -> 
 
 def _described(record: VersionRecord) -> Iterator[DeployedVersion]:
     versions, copy = record.versions, record.kept_copy
-    earlier = (each for each in reversed(versions) if copy and each.images == copy.images and each.since < copy.time)
+    earlier = (each for each in reversed(versions) if copy and copy.is_of(each.images) and each.since < copy.time)
     copied = next(earlier, None)
     for each in versions:
         time = copy.time if copy and each is copied else None

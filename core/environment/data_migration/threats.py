@@ -20,6 +20,11 @@ def _own_pod(step: Step, volume: AnonymousVolume) -> bool:
     return step.component == volume.owner != volume.component
 
 
+def _any_pod(step: Step, volume: AnonymousVolume) -> bool:
+    """The first step of a renamed pod removes its predecessor."""
+    return not volume.is_foreign and step.component != volume.owner
+
+
 def _own_container(step: Step, volume: AnonymousVolume) -> bool:
     """An action on all containers of a host has the host's name in place of an application's."""
     return step.component == volume.component and step.id.split("/")[-2] in (volume.owner, step.component)
@@ -55,6 +60,11 @@ def _replaces(change: Change, volume: AnonymousVolume) -> bool:
     return change.action in ("update", "delete", "wait") and not _adds_replicas(change)
 
 
+def _replaces_container(change: Change, volume: AnonymousVolume) -> bool:
+    """By the change's subject, since the step of a renamed application replaces a container of another name."""
+    return _replaces(change, volume) and change.subject.split()[-1] == volume.owner
+
+
 def _adds_replicas(change: Change) -> bool:
     before, after = (set(text.splitlines()) for text in (change.before, change.after))
     counts = [re.fullmatch(r"replicas (\d+)", line) for line in (*(before - after), *(after - before))]
@@ -68,6 +78,7 @@ def _drains(change: Change, volume: AnonymousVolume) -> bool:
 
 
 _IN_PODS: dict[P, tuple[Concerns, Discards]] = {
+    P.SERVICES: (_any_pod, _names_owner),
     P.WORKLOAD: (_own_pod, _replaces),
     P.CLIENT_PASSWORDS: (_own_pod, _always),
     P.RECREATE_POD: (_own_pod, _always),
@@ -84,8 +95,8 @@ _IN_PODS: dict[P, tuple[Concerns, Discards]] = {
 }
 
 _ON_HOSTS: dict[P, tuple[Concerns, Discards]] = {
-    P.CONTAINER: (_own_container, _replaces),
     P.CLIENT_PASSWORDS: (_own_container, _always),
+    P.CONTAINER: (_own_site, _replaces_container),
     P.RECREATE_CONTAINERS: (_own_container, _always),
     P.REMOVE_CONTAINERS: (_own_site, _names_owner),
     P.DOCKER_NETWORK: (_own_site, _replaces),

@@ -13,7 +13,7 @@ from core.model.schema.container import Application, ApplicationPort, HttpProbe
 from core.model.schema.docker_host import DockerStandaloneHost
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.scope import Protocol, Scope
-from core.workloads.pods.ingresses import ingress_name
+from core.workloads.pods.ingress.manifests import ingress_name
 
 HTTP, HTTPS = 80, 443
 

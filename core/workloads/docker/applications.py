@@ -8,7 +8,7 @@ from dataclasses import replace
 from core.engine.step import Change, Report
 from core.model.ports.allocation import NoFreePort, PortKey
 from core.model.ports.opening import Opening
-from core.model.schema.container import COMMANDS, Application
+from core.model.schema.container import Application
 from core.model.schema.scope import Scope
 from core.support.errors import Refusal, Unknown
 from core.workloads.docker import labels
@@ -24,6 +24,7 @@ from core.workloads.docker.engine import Container, Engine
 from core.workloads.docker.image_volumes import NestedMounts
 from core.workloads.docker.placement import allocated_ports, place_applications
 from core.workloads.docker.plan_summary import as_requested, changed_values, summarise_container
+from core.workloads.docker.renames import former_name, own_containers
 from core.workloads.docker.volumes import missing_volumes
 from core.workloads.endpoints import port_opening
 
@@ -47,7 +48,7 @@ class ContainerStep:
         if not self._context.exists():
             return [replace(self._creation(""), opens=self._opens(()))]
         async with self._context.engine() as engine:
-            containers = await engine.containers(self._context.owner)
+            containers = await own_containers(self._context, engine)
             await self._check_owner(engine)
             await missing_volumes(engine, self._context, self._application, containers)
             changes = await self._changes(engine, containers)
@@ -66,7 +67,7 @@ class ContainerStep:
         return [] if live.running else [Change("start", f"container {self._name}", before=live.state, after="running")]
 
     async def _difference(self, engine: Engine, live: Container, body: Configuration) -> Change:
-        subject, after = f"container {self._name}", summarise_container(body)
+        subject, after = f"container {live.name}", summarise_container(body)
         if (details := await engine.find_container(live.name)) is None:
             return Change("update", subject, after=after)
         former = as_requested(details, await engine.image(details["Image"]) or {}, body)
@@ -92,7 +93,7 @@ class ContainerStep:
     async def _update(self, report: Report, reason: str) -> None:
         async with self._context.engine() as engine:
             await self._check_owner(engine)
-            containers = await engine.containers(self._context.owner)
+            containers = await own_containers(self._context, engine)
             missing = await missing_volumes(engine, self._context, self._application, containers)
             live, body = self._live(containers), self._body(containers, generate=True)
             if live is not None and live.labels.get(labels.DIGEST) != body["Labels"][labels.DIGEST]:
@@ -125,31 +126,25 @@ class ContainerStep:
     async def _actions(self) -> set[str]:
         async with self._context.engine() as engine:
             return {
-                change.action for change in await self._changes(engine, await engine.containers(self._context.owner))
+                change.action for change in await self._changes(engine, await own_containers(self._context, engine))
             }
 
     async def configuration(self, *, generate: bool = True) -> Configuration:
         """The request body of the declared container."""
         async with self._context.engine() as engine:
-            return self._body(await engine.containers(self._context.owner), generate=generate)
+            return self._body(await own_containers(self._context, engine), generate=generate)
 
     async def start_beside(self, name: str, address: str) -> None:
         """Start the declared container under another name, where no client finds it."""
         async with self._context.engine() as engine:
-            containers = await engine.containers(self._context.owner)
+            containers = await own_containers(self._context, engine)
             for volume in await missing_volumes(engine, self._context, self._application, containers):
                 await engine.create_volume(volume, self._context.owner)
             await self._start(engine, name, beside(await self.configuration(), address))
 
     def _live(self, containers: Sequence[Container]) -> Container | None:
-        return next(
-            (
-                container
-                for container in containers
-                if container.labels.get(labels.APPLICATION) == self._application.name
-            ),
-            None,
-        )
+        own = (each for each in containers if each.labels.get(labels.APPLICATION) == self._application.name)
+        return next((container for container in own if not container.aside), None)
 
     def _body(self, containers: Sequence[Container], *, generate: bool) -> Configuration:
         values = self._context.values(self._application, generate=generate)
@@ -171,48 +166,6 @@ class ContainerStep:
             )
 
 
-class ContainerRemoval:
-    """Probe and apply of the removal of containers that are no longer declared; foreign containers are not touched."""
-
-    def __init__(self, context: DockerHostContext) -> None:
-        self._context = context
-        self._declared = {application.name: application for application in context.host.applications}
-
-    async def probe(self) -> Sequence[Change]:
-        if not self._context.exists():
-            return []
-        async with self._context.engine() as engine:
-            return [Change("delete", f"container {container.name}") for container in await self._leftovers(engine)]
-
-    async def apply(self, _: Sequence[Change], report: Report) -> None:
-        async with self._context.engine() as engine:
-            for container in await self._leftovers(engine):
-                await engine.remove(container.id, container.name)
-                report(f"container {container.name} removed, because {self._reason(container)}")
-        remaining = [endpoint for endpoint in self._context.recorded() if endpoint.application in self._declared]
-        self._context.record(self._context.host.name, remaining)
-
-    async def _leftovers(self, engine: Engine) -> list[Container]:
-        containers = await engine.containers(self._context.owner, aside=True)
-        runs = await engine.job_containers(self._context.owner)
-        return [container for container in (*containers, *runs) if self._reason(container)]
-
-    def _is_declared_job(self, name: str) -> bool:
-        application, _, job = name.partition(".")
-        declared = self._declared.get(application)
-        return declared is not None and job in (COMMANDS, *(each.name for each in declared.jobs))
-
-    def _reason(self, container: Container) -> str:
-        """Why a container must be removed before others start (two must not write to one volume), or ""."""
-        if container.job:
-            return "" if self._is_declared_job(container.job) else "its job is no longer declared"
-        declared = self._declared.get(container.labels.get(labels.APPLICATION, ""))
-        if declared is None:
-            return "its application is no longer declared"
-        exclusive = {claim for application in self._declared.values() for claim in application.exclusive_claims}
-        return "its volume moves to another application" if (container.volumes - declared.claims) & exclusive else ""
-
-
 def find_placements(context: DockerHostContext, containers: Sequence[Container]) -> dict[str, Placement]:
     """The address and ports of each application of the host; those in containers and recorded endpoints are kept.
 
@@ -220,6 +173,10 @@ def find_placements(context: DockerHostContext, containers: Sequence[Container])
         Refusal: no port of the host is free.
     """
     recorded = context.recorded()
+    # An application's own endpoints are recorded while its container stands aside, but not under a new name.
+    containers = sorted(
+        (each for each in containers if former_name(each) or not each.aside), key=former_name, reverse=True
+    )
     allocated = {
         PortKey(context.host.name, endpoint.application, endpoint.container_port, endpoint.protocol): endpoint.port
         for endpoint in recorded

@@ -29,6 +29,7 @@ from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.engine import Container
 from core.workloads.docker.handover import hand_back, hand_over
 from core.workloads.docker.readiness import MAX_RESTARTS, unready_reason
+from core.workloads.docker.renames import own_containers
 from core.workloads.docker.volumes import writable_volumes
 from core.workloads.versions.copies import Volume
 from core.workloads.versions.instances import Installed
@@ -155,7 +156,7 @@ class Containers:
         if application.exclusive_volumes or not self.watch.seconds:
             return ""
         async with self._context.engine() as engine:
-            placements = find_placements(self._context, await engine.containers(self._context.owner))
+            placements = find_placements(self._context, await own_containers(self._context, engine))
         address = str(IPv4Network(host.container_cidr)[-2 - list(placements).index(application.name)])
         return "" if any(placement.address == address for placement in placements.values()) else address
 
@@ -178,19 +179,21 @@ class Containers:
             return
         async with self._context.engine() as engine:
             if labels.PREVIOUS not in containers:
-                await engine.rename(kept.id, kept.name, self._name + labels.PREVIOUS)
+                await engine.rename(kept.id, kept.name, kept.name + labels.PREVIOUS)
             await engine.stop(kept.id, self._name)
         if kept.running:
-            report(f"container {self._name} stopped; it is kept until the new version has passed")
+            name = kept.name.removesuffix(labels.PREVIOUS)
+            report(f"container {name} stopped; it is kept until the new version has passed")
 
     async def bring_back(self, report: Report) -> None:
         if (previous := await self._find(labels.PREVIOUS)) is None:
             return
         await self._remove("")
+        name = previous.name.removesuffix(labels.PREVIOUS)
         async with self._context.engine() as engine:
-            await engine.rename(previous.id, previous.name, self._name)
-            await engine.start(previous.id, self._name)
-        report(f"container {self._name} is running {previous.image} again")
+            await engine.rename(previous.id, previous.name, name)
+            await engine.start(previous.id, name)
+        report(f"container {name} is running {previous.image} again")
 
     async def wait_for_previous(self) -> str:
         try:
@@ -218,7 +221,7 @@ class Containers:
     async def _look(self, suffix: str, watch: Watch, before: str, report: Report | None) -> str:
         """Show the container to the watch; returns its state as a text."""
         await asyncio.sleep(_POLL_INTERVAL if before else 0)
-        details, container = await self._inspect(suffix), await self._find(suffix)
+        details = await self._details(container := await self._find(suffix))
         if container is None or not details:
             raise BadVersion("the new version's container was removed")
         reason = await self._reason(container, self._application if report else None)
@@ -248,14 +251,16 @@ class Containers:
         """The list has an image's id instead of its name once the tag has moved."""
         if container is None:
             return None
-        async with self._context.engine() as engine:
-            details = await engine.find_container(container.name)
+        details = await self._details(container)
         image = container.labels.get(labels.IMAGE) or (details["Config"]["Image"] if details else container.image)
         return Installed(container.labels.get(labels.DIGEST, ""), {self._application.name: image})
 
     async def _inspect(self, suffix: str) -> Mapping[str, Any]:
+        return await self._details(await self._find(suffix))
+
+    async def _details(self, container: Container | None) -> Mapping[str, Any]:
         async with self._context.engine() as engine:
-            return await engine.find_container(self._name + suffix) or {}
+            return (container and await engine.find_container(container.name)) or {}
 
     async def _find(self, suffix: str) -> Container | None:
         return (await self._by_suffix()).get(suffix)
@@ -263,7 +268,7 @@ class Containers:
     async def _by_suffix(self) -> dict[str, Container]:
         """The application's containers, by what their names have after its own."""
         async with self._context.engine() as engine:
-            containers = await engine.containers(self._context.owner, aside=True)
+            containers = await own_containers(self._context, engine)
         own = (each for each in containers if each.labels.get(labels.APPLICATION) == self._application.name)
         return {container.aside: container for container in own}
 

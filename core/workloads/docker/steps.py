@@ -11,14 +11,16 @@ from core.engine.step import Change, Report, Step
 from core.model.phases import Phase
 from core.model.ports.endpoint import Endpoint
 from core.model.schema.container import Application
-from core.workloads.docker.applications import ContainerRemoval, ContainerStep, find_placements
+from core.workloads.docker.applications import ContainerStep, find_placements
 from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.endpoints import application_endpoints
 from core.workloads.docker.host import StandaloneHost
 from core.workloads.docker.images import ImageStep
 from core.workloads.docker.jobs.step import JobsStep
+from core.workloads.docker.leftovers import ContainerRemoval
 from core.workloads.docker.network import NetworkStep
 from core.workloads.docker.readiness import ReadyStep
+from core.workloads.docker.renames import own_containers
 from core.workloads.docker.replacing import with_replacement
 from core.workloads.endpoints import endpoint_lines, scope_advice, widened_ports
 from core.workloads.hooks import find_hooks, finish_step, start_step
@@ -76,7 +78,7 @@ def _step(
 
 
 class EndpointsStep:
-    """Probe and apply of one application's recorded endpoints; those of other applications are not changed."""
+    """Probe and apply of one application's recorded endpoints; those of other declared ones are not changed."""
 
     def __init__(self, context: DockerHostContext, application: Application) -> None:
         self._context = context
@@ -93,9 +95,8 @@ class EndpointsStep:
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         endpoints = await self._current()
-        other_endpoints = [
-            endpoint for endpoint in self._context.recorded() if endpoint.application != self._application.name
-        ]
+        others = {application.name for application in self._context.host.applications} - {self._application.name}
+        other_endpoints = [endpoint for endpoint in self._context.recorded() if endpoint.application in others]
         self._context.record(self._context.host.name, [*other_endpoints, *endpoints])
         for endpoint in endpoints:
             report(endpoint.summary)
@@ -104,6 +105,6 @@ class EndpointsStep:
 
     async def _current(self) -> list[Endpoint]:
         async with self._context.engine() as engine:
-            containers = await engine.containers(self._context.owner)
+            containers = await own_containers(self._context, engine)
         placement = find_placements(self._context, containers)[self._application.name]
         return application_endpoints(self._context.host.name, self._application, placement, self._context.machine())

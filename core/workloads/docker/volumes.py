@@ -10,6 +10,7 @@ from core.support.errors import Refusal
 from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.engine import Container, Engine
 from core.workloads.docker.labels import APPLICATION, Owner
+from core.workloads.docker.renames import own_containers
 from core.workloads.versions.copies import Volume
 
 
@@ -40,7 +41,8 @@ async def writable_volumes(context: DockerHostContext, application: Application)
         return []
     async with context.engine() as engine:
         directories, running = await host_volumes(engine, context.owner, [application]), await engine.all_running()
-    others = (each for each in running if not context.owns(each.labels, application.name))
+        own = {each.id for each in await own_containers(context, engine) if context.owns(each.labels, application.name)}
+    others = (each for each in running if each.id not in own)
     users = {name: container.name for container in others for name in container.volumes}
     return [
         _volume(context, name, directories[name], users.get(name, ""))

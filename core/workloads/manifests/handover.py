@@ -14,7 +14,7 @@ from core.model.schema.scope import Scope
 from core.workloads.manifests.inventory import add_to_inventory
 from core.workloads.object_reference import ObjectRef, reference_to
 from core.workloads.pods.context import WorkloadContext
-from core.workloads.pods.ingresses import ingress_name
+from core.workloads.pods.ingress.manifests import ingress_name
 from core.workloads.pods.ownership import labels_of
 from core.workloads.pods.policies import AUTOSCALER, BUDGET
 from core.workloads.pods.publishing import INGRESS

@@ -34,7 +34,7 @@ from core.workloads.manifests.removal import FindDepartures, ManifestRemoval
 from core.workloads.object_reference import ObjectRef, reference_to
 from core.workloads.pods.admission import Webhook, awaiting_webhooks, silent_webhook
 from core.workloads.pods.context import WorkloadContext
-from core.workloads.pods.ingress_guards import ingress_warnings, refuse_open_ingresses
+from core.workloads.pods.ingress.guards import ingress_warnings, refuse_open_ingresses
 from core.workloads.pods.ownership import apply_owned, labels_of
 
 _DEADLINE = 600.0

@@ -95,6 +95,11 @@ class _Status(Part, frozen=True):
     phase: str = ""
 
 
+def written_by_spec(spec: Object) -> set[str]:
+    """The titles of the claims and host paths to which a pod with this spec may write."""
+    return msgspec.convert(spec, decodable(_Spec)).writable_volumes
+
+
 class Replica(Part, frozen=True):
     """A pod in the cluster, with its volumes."""
 
@@ -163,26 +168,27 @@ async def wait_for_previous_writers(cluster: Cluster, tenant: Tenant, pod: Kuber
         await _wait_until_gone(cluster, tenant, is_previous_writer)
 
 
-async def other_writers(cluster: Cluster, tenant: Tenant, pod: str) -> dict[str, str]:
-    """By claim, the name of a pod that writes to it and is no replica of this one."""
+async def other_writers(cluster: Cluster, tenant: Tenant, *pods: str) -> dict[str, str]:
+    """By claim, the name of a pod that writes to it and is no replica of these."""
     replicas = _unfinished(await cluster.list(paths.pods(tenant.namespace), Replica))
-    others = (each for each in replicas if not tenant.owned_by(pod)(each.metadata.labels))
+    others = (each for each in replicas if not any(tenant.owned_by(pod)(each.metadata.labels) for pod in pods))
     return {claim: other.metadata.name for other in others for claim in other.spec.writable_claims}
 
 
 class PreviousWriters:
     """Stops the pods whose claim is now mounted by another pod or a raw object.
 
-    Their own steps start them again without the claim, or remove them.
+    Their own steps start them again without the claim. Pods that have left the document end before any other starts.
     """
 
     def __init__(self, context: WorkloadContext) -> None:
         self._context = context
         self._written = {pod.name: _written_by(pod) for pod in context.pods}
         self._exclusive = {title for pod in context.pods for title in pod.exclusive_volumes}
+        self._of_objects: set[str] = set()
         for manifest in (manifest for component in context.manifests for manifest in component.manifests):
             if manifest["metadata"].get("namespace", context.tenant.namespace) == context.tenant.namespace:
-                self._exclusive.update(map(claim_title, _mounted_claims(manifest)))
+                self._of_objects.update(map(claim_title, _mounted_claims(manifest)))
 
     async def probe(self) -> Sequence[Change]:
         return [Change("stop", f"pod {name}, whose claim moves to another pod") for name in await self._pods()]
@@ -200,7 +206,7 @@ class PreviousWriters:
             report(f"pod {name} stopped, because its claim moves to another pod")
 
     async def _pods(self) -> dict[str, Replica]:
-        if not self._exclusive or not self._context.exists():
+        if not (self._exclusive or self._of_objects) or not self._context.exists():
             return {}
         cluster, path = await self._context.cluster(), self._context.path("v1", "pods")
         replicas = _unfinished(await cluster.list(path, Replica, labels=self._context.tenant.pod_selector))
@@ -211,7 +217,8 @@ class PreviousWriters:
         if (replica.workload, pod) in self._context.raw_objects:
             # A manifest takes over the workload itself, and with it the replacement of its replicas.
             return False
-        return bool((replica.spec.writable_volumes - self._written.get(pod, set())) & self._exclusive)
+        wanted = self._of_objects | self._exclusive if pod in self._written else self._of_objects
+        return bool((replica.spec.writable_volumes - self._written.get(pod, set())) & wanted)
 
 
 def _written_by(pod: KubernetesPod) -> set[str]:

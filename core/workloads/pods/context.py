@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 
 from core.kube.client import paths
 from core.kube.client.api import Cluster
+from core.kube.client.shared_lists import SharedLists
 from core.kube.rows import ServiceRow
 from core.model.audience import Audience, audience_of
 from core.model.checks.addons import ingress_ports
@@ -21,7 +22,6 @@ from core.model.schema.release import HelmRelease
 from core.store.surroundings import surroundings
 from core.workloads.images import PodImages
 from core.workloads.object_reference import reference_to
-from core.workloads.pods.shared_lists import SharedLists
 from core.workloads.tenant import SOLE_TENANT, Labels, Tenant
 from core.workloads.variables import Resolver, ValueSources, Variables
 from core.workloads.versions.pins import Pins

@@ -21,7 +21,7 @@ from core.model.schema.scope import Scope
 from core.support.decodable import decodable
 from core.support.visitor import concrete_name
 from core.workloads.pods.context import WorkloadContext
-from core.workloads.pods.ingresses import ingress_name
+from core.workloads.pods.ingress.manifests import ingress_name
 from core.workloads.pods.publishing import Key, PublishingRow, live_publishing_objects
 from core.workloads.tenant import APPLICATION, SCOPE
 

@@ -17,8 +17,8 @@ from core.model.schema.pod import KubernetesPod
 from core.model.schema.providers.kubeconfig import PublicService
 from core.model.schema.scope import Protocol, Scope
 from core.workloads.pods.context import WorkloadContext
-from core.workloads.pods.ingress_guards import ingress_warnings, refuse_open_ingresses, require_logins
-from core.workloads.pods.ingresses import REDIRECT, Serving, Target, ingresses
+from core.workloads.pods.ingress.guards import ingress_warnings, refuse_open_ingresses, require_logins
+from core.workloads.pods.ingress.manifests import REDIRECT, Serving, Target, ingresses
 from core.workloads.pods.ownership import apply_owned
 from core.workloads.pods.ports import allocated_ports
 from core.workloads.pods.rendering import Manifest, digest_of, service_name, with_digest

@@ -13,6 +13,7 @@ from core.engine.step import Change, Report
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.rows import AnyRow, Metadata, ServiceRow
+from core.support.deadlines import awaiting_turn
 from core.workloads.gitops import marked_by
 from core.workloads.object_reference import ObjectRef
 from core.workloads.pods.context import WorkloadContext
@@ -22,6 +23,7 @@ from core.workloads.pods.policies import RESOURCES as POLICIES
 from core.workloads.pods.ports import is_alias, is_application_service
 from core.workloads.pods.publishing import RESOURCES as PUBLISHING
 from core.workloads.pods.publishing import live_publishing_objects
+from core.workloads.pods.renames import pull_for_successors, renamed_pods
 from core.workloads.pods.rendering import API_VERSIONS
 from core.workloads.pods.rendering import RESOURCES as WORKLOADS
 from core.workloads.pods.secrets_and_files import RESOURCES
@@ -58,33 +60,51 @@ class _Leftover:
 
 
 class PodRemoval:
-    """Probe and apply of the removal of pods that are no longer declared."""
+    """Probe and apply of the removal of pods that are no longer declared; a renamed one is left to its successor."""
 
     def __init__(self, context: WorkloadContext) -> None:
         self._context = context
         self._declared = {pod.name for pod in context.pods}
 
     async def probe(self) -> Sequence[Change]:
-        leftovers = await self._leftovers() if self._context.exists() else []
+        leftovers = await self._without_successor() if self._context.exists() else []
         # What was taken over keeps its labels, as its source may have them too; only the pod's endpoints are forgotten.
         return [
             leftover.change for leftover in leftovers if not leftover.applier or self._context.recorded(leftover.pod)
         ]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
-        leftovers = await self._leftovers()
+        leftovers = await self._without_successor()
+        if any(leftover.kind in API_VERSIONS for leftover in leftovers):
+            with awaiting_turn():
+                await pull_for_successors(self._context, await self._renamed(), report)
+        await self._remove_all(leftovers, "it is no longer declared", report)
+
+    async def remove_pod(self, name: str, reason: str, report: Report) -> None:
+        """Remove the objects of one undeclared pod."""
+        await self._remove_all([each for each in await self._leftovers() if each.pod == name], reason, report)
+
+    async def _remove_all(self, leftovers: Sequence[_Leftover], reason: str, report: Report) -> None:
         # Before the objects are deleted, so that an interrupted run finds them again.
         for pod in {leftover.pod for leftover in leftovers if leftover.kind not in JOBS}:
             self._context.record(pod, [])
         # In parallel: containers that ignore SIGTERM take half a minute to end.
-        removals = (self._remove(leftover, report) for leftover in leftovers if not leftover.applier)
+        removals = (self._remove(leftover, reason, report) for leftover in leftovers if not leftover.applier)
         results = await asyncio.gather(*removals, return_exceptions=True)
         if failed := next((result for result in results if result is not None), None):
             raise failed
 
-    async def _remove(self, leftover: _Leftover, report: Report) -> None:
+    async def _remove(self, leftover: _Leftover, reason: str, report: Report) -> None:
         await _remove(await self._context.cluster(), leftover)
-        report(f"{leftover.kind} {leftover.metadata.name} removed, because it is no longer declared")
+        report(f"{leftover.kind} {leftover.metadata.name} removed, because {reason}")
+
+    async def _without_successor(self) -> list[_Leftover]:
+        leftovers = await self._leftovers()
+        renamed = await self._renamed() if leftovers else ()
+        return [leftover for leftover in leftovers if leftover.pod not in renamed]
+
+    async def _renamed(self) -> list[str]:
+        return [workload["metadata"]["name"] for workload in (await renamed_pods(self._context)).values()]
 
     async def _leftovers(self) -> list[_Leftover]:
         lists = await asyncio.gather(*(self._workloads(kind) for kind in API_VERSIONS))

@@ -22,7 +22,7 @@ from core.workloads.manifests.losses import scaling_losses
 from core.workloads.manifests.namespaces import is_missing
 from core.workloads.object_reference import ObjectRef
 from core.workloads.pods.context import WorkloadContext
-from core.workloads.pods.ingress_guards import ingress_warnings, refuse_open_ingresses
+from core.workloads.pods.ingress.guards import ingress_warnings, refuse_open_ingresses
 from core.workloads.releases.aliases import Aliases, alias_warnings, find_aliases, is_about_alias, remove_aliases
 from core.workloads.releases.blind import as_declared, blind_note
 from core.workloads.releases.changes import Upgrade, action_of

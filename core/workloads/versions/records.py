@@ -20,11 +20,15 @@ _KEPT_COPY, _TAKING_BACK = "kept-copy", "taking-back"
 _NEW_PINS, _DATA_REQUEST = "new-pins", "roll-back-data"
 
 
+def same_images(first: Mapping[str, str], second: Mapping[str, str]) -> bool:
+    return sorted(first.values()) == sorted(second.values())
+
+
 class Version(msgspec.Struct, frozen=True):
     """A version; the document of the deployment with the number `run` declares it.
 
     `images` are by application, and `since` is in seconds since the epoch. A roll-back leads to the `previous` number.
-    `pins` are the digests that its tags stand for, by image.
+    `pins` are the digests that its tags stand for, by image. Before a rename, it was `declared_as` another unit.
     """
 
     digest: str
@@ -36,6 +40,7 @@ class Version(msgspec.Struct, frozen=True):
     previous: int = 0
     was_watched: bool = False
     pins: dict[str, str] = {}
+    declared_as: tuple[str, str] | None = None
 
 
 class Copy(msgspec.Struct, frozen=True):
@@ -53,6 +58,10 @@ class Copy(msgspec.Struct, frozen=True):
     @property
     def stamp(self) -> str:
         return f"{self.time:.6f}"
+
+    def is_of(self, images: Mapping[str, str]) -> bool:
+        """Whether a version with these images has written the data, whatever its applications were called."""
+        return same_images(self.images, images)
 
 
 class Trial(msgspec.Struct, frozen=True):
@@ -132,6 +141,19 @@ class VersionRecord:
         if run := next(succeeded, None):
             self.accept(Version(digest, dict(images), run.number, run.started, run.owner))
 
+    def inherit(self, former: VersionRecord) -> None:
+        """Go on with the versions and the copy that the unit had under its former name."""
+        with self.store.transaction():
+            self._write(_VERSIONS, former._for_heir())
+            self.set_kept_copy(former.kept_copy)
+            self.set_trial(None)
+
+    def has_inherited(self, former: VersionRecord) -> bool:
+        return [each.since for each in self.versions] == [each.since for each in former.versions]
+
+    def _for_heir(self) -> list[Version]:
+        return [msgspec.structs.replace(each, declared_as=each.declared_as or self.unit) for each in self.versions]
+
     def set_trial(self, trial: Trial | None) -> None:
         self._write(_TRIAL, trial)
 
@@ -188,7 +210,7 @@ class VersionRecord:
     def offer_kept_copy(self) -> None:
         """Note that the current version runs on data that a later one has changed, if the copy is its own."""
         copy, current = self.kept_copy, self.current
-        if copy and current and copy.images == current.images:
+        if copy and current and copy.is_of(current.images):
             self.set_kept_copy(msgspec.structs.replace(copy, offered_with=current.number))
 
     @property

@@ -95,7 +95,8 @@ class Replacing:
         if not changes and await self.is_unfinished():
             subject = f"the new version of {replacement.instances.title}"
             changes = [Change("wait", subject, after="it has not passed its watch yet")]
-        is_updated = any(change.action == "update" for change in changes)
+        # A renamed pod is created, and has a version to replace all the same.
+        is_updated = any(change.action in ("create", "update") for change in changes)
         return [*changes, *await replacement.data_changes(await self._planned() if is_updated else None)]
 
     async def _planned(self) -> Installed | None:

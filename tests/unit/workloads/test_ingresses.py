@@ -16,7 +16,7 @@ from core.model.schema.container_port import ApplicationPort
 from core.model.schema.declaration import Declaration
 from core.model.schema.versions import VERSIONS
 from core.support.errors import Refusal
-from core.workloads.pods.ingress_guards import ingress_warnings, refuse_open_ingresses
+from core.workloads.pods.ingress.guards import ingress_warnings, refuse_open_ingresses
 from core.workloads.pods.publishing import publishing_manifests
 from core.workloads.pods.rendering import workload_manifest
 from core.workloads.tenant import SOLE_TENANT, Tenant

@@ -20,6 +20,7 @@ from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.engine_socket import engine_socket
 from core.workloads.docker.image_volumes import NestedMounts
 from core.workloads.docker.jobs.terminal import attached, unframed
+from core.workloads.docker.renames import own_containers
 from core.workloads.docker.volumes import missing_volumes
 from core.workloads.jobs.runs import AlreadyRunning, Launch, Run, Versions, ended_state
 from core.workloads.variables import Value
@@ -134,7 +135,7 @@ class HostJobs:
         context = self._context
         values = context.values(application, generate=generate)
         async with context.engine() as engine:
-            placement = find_placements(context, await engine.containers(context.owner))[application.name]
+            placement = find_placements(context, await own_containers(context, engine))[application.name]
         return container_configuration(context.owner, application, values, placement, context.cgroup_parent())
 
     async def _create_volumes(self, application: Application) -> None:

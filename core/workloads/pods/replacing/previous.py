@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import base64
 import zlib
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Any
 
 import msgspec
@@ -15,6 +15,7 @@ from core.kube.client.api import Object
 from core.kube.rows import AnyRow
 from core.support.decodable import decodable
 from core.workloads.pods.context import WorkloadContext
+from core.workloads.pods.jobs.schedules import RESOURCES as JOBS
 from core.workloads.pods.ownership import apply_owned, labels_of
 from core.workloads.pods.publishing import RESOURCES as PUBLISHING
 from core.workloads.pods.rendering import API_VERSIONS
@@ -30,6 +31,8 @@ _PART_BYTES = 512 * 1024
 _COMPANIONS = {kind: ("v1", resource) for kind, resource in SETTINGS.items()} | PUBLISHING
 """The kinds that change before the workload does, and that its replicas or their clients depend on."""
 
+_ALL_KINDS = _COMPANIONS | {"CronJob": JOBS["CronJob"]}
+
 _OF_VERSION = frozenset({APPLICATION, SCOPE})
 """Each of those objects has one of these labels; the copy itself has neither."""
 
@@ -44,9 +47,10 @@ class PreviousObjects:
     async def exists(self) -> bool:
         return any(row.metadata.name == self._name(0) for row in await self._parts())
 
-    async def write(self, workload: Object) -> None:
-        """Copy the workload, and the pod's other objects as they are now."""
-        objects = [as_manifest(workload | {"apiVersion": API_VERSIONS[workload["kind"]]}), *await self._companions()]
+    async def write(self, workload: Object, *, with_schedules: bool = False) -> None:
+        """Copy the workload, which before a rename has another name, and its other objects as they are now."""
+        companions = await self._companions(workload["metadata"]["name"], _ALL_KINDS if with_schedules else _COMPANIONS)
+        objects = [as_manifest(workload | {"apiVersion": API_VERSIONS[workload["kind"]]}), *companions]
         packed, cluster = zlib.compress(msgspec.json.encode(objects)), await self._context.cluster()
         parts = [packed[start : start + _PART_BYTES] for start in range(0, len(packed), _PART_BYTES)]
         for number, part in reversed(list(enumerate(parts))):
@@ -70,23 +74,25 @@ class PreviousObjects:
         if not (kept := await self.read()):
             return
         cluster, former = await self._context.cluster(), {_key(each): each for each in kept[1:]}
-        live = {_key(each): each for each in await self._companions()}
-        for kind, name in live.keys() - former.keys():
+        live = {_key(each): each for each in await self._companions(self._pod, _COMPANIONS)}
+        owner = kept[0]["metadata"]["name"]
+        for kind, name in live.keys() - (former.keys() if owner == self._pod else ()):
             await cluster.delete(self._context.path(*_COMPANIONS[kind], name))
             report(f"{kind} {name} removed again")
         for key, manifest in former.items():
             if live.get(key) != manifest:
-                await apply_owned(cluster, manifest, self._is_ours)
+                await apply_owned(cluster, manifest, self._context.tenant.owned_by(owner))
                 report(f"{' '.join(key)} is as it was")
 
-    async def _companions(self) -> list[Object]:
-        return [each for of_kind in await asyncio.gather(*map(self._of_kind, _COMPANIONS)) for each in of_kind]
+    async def _companions(self, pod: str, kinds: Iterable[str]) -> list[Object]:
+        lists = await asyncio.gather(*(self._of_kind(pod, kind) for kind in kinds))
+        return [each for of_kind in lists for each in of_kind]
 
-    async def _of_kind(self, kind: str) -> list[Object]:
-        cluster, selector = await self._context.cluster(), self._context.tenant.selector(self._pod)
-        version, resource = _COMPANIONS[kind]
+    async def _of_kind(self, pod: str, kind: str) -> list[Object]:
+        cluster, selector = await self._context.cluster(), self._context.tenant.selector(pod)
+        (version, resource), is_own = _ALL_KINDS[kind], self._context.tenant.owned_by(pod)
         listed: Sequence[Object] = await cluster.list(self._context.path(version, resource), dict, labels=selector)
-        own = (each for each in listed if self._is_ours(labels_of(each)) and labels_of(each).keys() & _OF_VERSION)
+        own = (each for each in listed if is_own(labels_of(each)) and labels_of(each).keys() & _OF_VERSION)
         return [as_manifest(each | {"apiVersion": version, "kind": kind}) for each in own]
 
     async def _parts(self) -> list[AnyRow]:

@@ -6,7 +6,6 @@ another kind of workload must stop first, so their images are pulled before.
 
 from __future__ import annotations
 
-import asyncio
 import math
 from collections.abc import Callable, Mapping, Sequence
 
@@ -14,25 +13,25 @@ from core.engine.step import Report
 from core.kube.client.api import Object
 from core.kube.client.waiting import wait_until
 from core.kube.objects.pod_progress import watching_pods
-from core.kube.operations.image_pulls import pull_problem
 from core.kube.operations.scale import scale
 from core.kube.rows import DIGEST, DeploymentRow, PodRow
 from core.kube.rows.status_text import pod_ready
 from core.model.schema.pod import KubernetesPod
 from core.support.deadlines import Deadline
 from core.support.errors import Refusal
-from core.workloads.images import ImageUnavailable, UncoveredVolume
+from core.workloads.images import IMAGE_FIX, ImageUnavailable, UncoveredVolume
 from core.workloads.pods.claim_writers import is_single_writer, stop_replicas
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import apply_owned
-from core.workloads.pods.pinning import declared_image, running_digests, with_pins
+from core.workloads.pods.pinning import declared_image, running_digests
 from core.workloads.pods.plan_summary import pod_spec
 from core.workloads.pods.process_settings import following_its_data
 from core.workloads.pods.readiness import diagnose
+from core.workloads.pods.renames import pull_beside, renamed_pods
 from core.workloads.pods.rendering import RECREATE, Manifest
 from core.workloads.pods.replacing.previous import PreviousObjects
 from core.workloads.pods.replacing.volumes import pod_volumes
-from core.workloads.pods.replacing.watching import IMAGE_FIX, MAX_RESTARTS, NewReplicas, new_watch
+from core.workloads.pods.replacing.watching import MAX_RESTARTS, NewReplicas, new_watch
 from core.workloads.pods.rollout import active_pods, deployment_rollout, is_outdated, pods_rollout
 from core.workloads.pods.workload import Workload, remove_workload, workload_path
 from core.workloads.versions.copies import Volume
@@ -53,6 +52,7 @@ class Replicas:
         self._workload, self._previous = Workload(context, pod), PreviousObjects(context, pod.name)
         self.title, self.where = f"pod {pod.name}", context.name
         self.watch = new_watch(pod, seconds)
+        self._brought_back = pod
 
     @property
     def may_have_served(self) -> bool:
@@ -71,7 +71,8 @@ class Replicas:
         return running_digests(await self._pods())
 
     async def previous(self) -> Installed | None:
-        return version_of(next(iter(await self._previous.read()), None))
+        kept = await self._previous.read()
+        return version_of(kept[0] if kept else (await renamed_pods(self._context)).get(self._pod.name))
 
     async def serves(self) -> bool:
         return any(map(pod_ready, await self._pods()))
@@ -90,8 +91,8 @@ class Replicas:
             await self._previous.write(live)
 
     async def try_out(self, report: Report) -> None:
-        await self._pull_first(report)
         try:
+            await self._pull_first(report)
             await self._workload.read_images(report)
         except ImageUnavailable as missing:
             raise BadVersion("image not available", missing.details, fix=IMAGE_FIX) from None
@@ -102,16 +103,7 @@ class Replicas:
         live, desired = await self._live_and_desired()
         if live is None or self._runs_beside(live) or _images(desired) <= _images(live):
             return
-        cluster = await self._context.cluster()
-        owners = {row.spec.node_name: row.metadata for row in await self._pods() if pod_ready(row)}
-        pods = {
-            node: {"metadata": {"name": owner.name, "uid": owner.uid, "namespace": owner.namespace}}
-            | {"spec": pod_spec(with_pins(desired, self._context.pins((self._pod.name, "")).pinned))}
-            for node, owner in owners.items()
-        }
-        problems = await asyncio.gather(*(pull_problem(cluster, node, pod, report) for node, pod in pods.items()))
-        if any(problems):
-            raise BadVersion("image not available", sorted(set(filter(None, problems))), fix=IMAGE_FIX)
+        await pull_beside(self._context, self._pod.name, self._pod, report)
 
     async def start(self, report: Report) -> None:
         live, desired = await self._live_and_desired()
@@ -165,6 +157,7 @@ class Replicas:
         if not (kept := await self._previous.read()):
             return
         former, live = following_its_data(kept[0], self._pod, self._context.tenant), await self._live()
+        self._brought_back = self._pod.model_copy(update={"name": former["metadata"]["name"]})
         if (
             former == kept[0]
             and live is not None
@@ -176,7 +169,8 @@ class Replicas:
             await self._install_former(former, live, report)
 
     async def _install_former(self, former: Manifest, live: Object | None, report: Report) -> None:
-        if live is not None and (live["kind"] != former["kind"] or live["kind"] == "Pod"):
+        is_renamed = self._brought_back.name != self._pod.name
+        if live is not None and (is_renamed or live["kind"] != former["kind"] or live["kind"] == "Pod"):
             await self._remove(live)
         elif live is not None and (self._pod.exclusive_volumes or is_single_writer(pod_spec(former))):
             await self.stop(report)
@@ -190,10 +184,11 @@ class Replicas:
         await self._apply(former)
 
     async def wait_for_previous(self) -> str:
-        if (live := await self._live()) is None:
+        former = Workload(self._context, self._brought_back)
+        if (live := self._chosen(await former.live())) is None:
             return "it has no replicas"
         cluster, tenant, wanted = await self._context.cluster(), self._context.tenant, live["spec"].get("replicas", 1)
-        path, labels = self._context.path("v1", "pods"), tenant.selector(self._pod.name)
+        path, labels = self._context.path("v1", "pods"), tenant.selector(self._brought_back.name)
         try:
             async with Deadline(self._timeout), watching_pods(cluster, tenant.namespace, labels):
                 rows = await wait_until(
@@ -206,7 +201,7 @@ class Replicas:
             if pods_rollout(wanted, _digest(live), rows.values()).complete:
                 return ""
         except TimeoutError:
-            rows = {row.metadata.uid: row for row in await self._pods()}
+            rows = {row.metadata.uid: row for row in await former.replicas()}
         variables = self._context.variables(self._pod, generate=False)
         lines = await diagnose(cluster, tenant.namespace, self._pod.name, active_pods(rows.values()), variables)
         return "\n".join(["it is not ready:", *lines])
@@ -228,7 +223,9 @@ class Replicas:
         await scale(await self._context.cluster(), kind, self._context.tenant.namespace, self._pod.name, replicas)
 
     async def _apply(self, manifest: Manifest) -> None:
-        await apply_owned(await self._context.cluster(), manifest, self._context.tenant.owned_by(self._pod.name))
+        await apply_owned(
+            await self._context.cluster(), manifest, self._context.tenant.owned_by(manifest["metadata"]["name"])
+        )
 
     async def _patch(self, live: Object, spec: Object) -> None:
         await (await self._context.cluster()).patch(

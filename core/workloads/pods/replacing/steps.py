@@ -13,6 +13,7 @@ from core.support.errors import Unknown
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.replacing.previous import PreviousObjects
 from core.workloads.pods.replacing.replicas import Replicas, version_of
+from core.workloads.pods.replacing.succession import with_succession
 from core.workloads.pods.workload import Workload
 from core.workloads.versions.instances import Installed
 from core.workloads.versions.replacement import Replacement
@@ -36,7 +37,8 @@ def with_replacement(context: WorkloadContext, pod: KubernetesPod, steps: Sequen
     replacing = Replacing(context.exists, replacement, desired, PreviousObjects(context, pod.name).exists)
     changed: dict[Phase, Callable[[Step], Step]] = dict.fromkeys(_BEFORE_WORKLOAD, partial(_keeping, replacing))
     changed |= {Phase.VERSION_JOBS: replacing.jobs_step, Phase.WORKLOAD: replacing.step}
-    return [changed[step.phase](step) if step.phase in changed else step for step in steps]
+    first, *others = (changed[step.phase](step) if step.phase in changed else step for step in steps)
+    return [with_succession(context, rollouts, pod, first), *others]
 
 
 def _keeping(replacing: Replacing, step: Step) -> Step:

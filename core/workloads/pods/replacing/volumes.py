@@ -7,6 +7,7 @@ from core.kube.client.api import Object
 from core.model.schema.pod import KubernetesPod
 from core.workloads.pods.claim_writers import other_writers
 from core.workloads.pods.context import WorkloadContext
+from core.workloads.pods.renames import renamed_pods
 from core.workloads.versions.copies import Volume
 
 
@@ -19,7 +20,8 @@ async def pod_volumes(context: WorkloadContext, pod: KubernetesPod) -> list[Volu
     claims: list[Object] = [*await cluster.list(context.path("v1", "persistentvolumeclaims"), dict)]
     bound = {claim["metadata"]["name"]: claim["spec"].get("volumeName") for claim in claims}
     local = {} if tenant.is_shared else {volume.name: volume for volume in await local_volumes(cluster)}
-    writers = await other_writers(cluster, tenant, pod.name)
+    former = (await renamed_pods(context)).get(pod.name)
+    writers = await other_writers(cluster, tenant, pod.name, *([former["metadata"]["name"]] if former else ()))
     return [
         _volume(context, name, local.get(bound[name]), writers.get(name, ""))
         for name in sorted(names)

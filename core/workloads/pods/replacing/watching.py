@@ -19,6 +19,7 @@ from core.kube.rows import DeploymentRow, PodRow
 from core.kube.rows.status_text import pod_ready
 from core.model.schema.pod import KubernetesPod
 from core.support.deadlines import Deadline
+from core.workloads.images import IMAGE_FIX
 from core.workloads.pods.actions import container_ids
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.missing_images import MissingImages
@@ -26,8 +27,6 @@ from core.workloads.pods.readiness import hide_secrets
 from core.workloads.pods.rendering import port_to_await
 from core.workloads.pods.rollout import active_pods, deployment_rollout, is_outdated, replica_failure, unready_reasons
 from core.workloads.versions.watch import LOG_LINES, BadVersion, Sighting, Watch, patience
-
-IMAGE_FIX = "correct the image's name, push the image, or set the registry's credentials, then deploy again"
 
 MAX_RESTARTS = 3
 """A kubelet restarts a container at once, and then after 10 and 20 s (kubernetes.io, "Pod Lifecycle")."""
