@@ -33,14 +33,23 @@ _ECHO = re.compile(r"(?s)(in variable name|unterminated quoted value) .*")
 _OTHER_ENCODING = re.compile(r"\\x00|UTF-8 octet|control characters are not allowed")
 _MAX_FOLDERS = 1000
 
+_USUAL_NAMES = ("compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml")
+_OVERRIDES = tuple(f"{name}.override.{suffix}" for name in ("compose", "docker-compose") for suffix in ("yml", "yaml"))
+"""In the order of preference (compose-go, cli/options.go, `DefaultFileNames` and `DefaultOverrideFileNames`)."""
+
+_CHOICE = re.compile(r"""(?m)^[ \t]*(?:export )?COMPOSE_FILE[ \t]*=[ \t]*["']?([^\s"']*)""")
+
 
 async def read_project(files: Sequence[str]) -> tuple[Project, list[Note]]:
     """The project of these files, each over those before it, and what Compose has left out of it.
 
+    A single file gets the overrides that Compose would find by itself.
+
     Raises:
         Refusal: Compose is missing, or does not accept them.
     """
-    paths = [absolute(file) for file in files]
+    named = [absolute(file) for file in files]
+    paths = named if named[1:] else _with_overrides(named[0])
     for path in (path for path in paths if not path.is_file()):
         raise Refusal("there is no such file", where=str(path), fix="name a Compose file, such as compose.yaml")
     command = (*await _program(), *(f"--file={path}" for path in paths), "config")
@@ -48,10 +57,26 @@ async def read_project(files: Sequence[str]) -> tuple[Project, list[Note]]:
     if parsed.status:
         is_encoding = _OTHER_ENCODING.search(parsed.stderr)
         fix = "save that file as UTF-8" if is_encoding else "`docker compose config` must accept it"
-        raise Refusal(_complaint(parsed.stderr), where=files[-1], fix=fix)
+        raise Refusal(_complaint(parsed.stderr), where=files[-1] if paths == named else str(paths[-1]), fix=fix)
     profiles = (await run(*command, "--profiles")).stdout.split()
     project = project_of(parsed.stdout, paths[0].parent)
-    return project, [*unset_variables(parsed.stderr), *_unused(project, profiles, paths)]
+    return project, [*unset_variables(parsed.stderr), *_unused(project, profiles), *_overrides(named, paths)]
+
+
+def _with_overrides(file: Path) -> list[Path]:
+    """The files that a plain `docker compose up` reads in this file's folder, if it is the first of them."""
+    chosen = [absolute(str(file.parent / name)) for name in _chosen_files(file.parent).split(os.pathsep) if name]
+    if file in chosen[:1]:
+        return chosen
+    overrides = [path for name in _OVERRIDES if (path := file.with_name(name)).is_file()]
+    return [file, *overrides[:1]] if file.name in _USUAL_NAMES and not chosen else [file]
+
+
+def _chosen_files(folder: Path) -> str:
+    """COMPOSE_FILE, also from `.env`; Compose itself reports one that it cannot read."""
+    file = look(str(folder / ".env")).files.get("")
+    assigned = _CHOICE.findall(file.text or "") if file else []
+    return os.environ.get("COMPOSE_FILE", assigned[-1] if assigned else "")
 
 
 def absolute(path: str) -> Path:
@@ -86,14 +111,17 @@ def unset_variables(output: str) -> Iterator[Note]:
         yield Note(ALL, "to do", f"not set, and so empty: {', '.join(names)} – `.env` beside the file can have them")
 
 
-def _unused(project: Project, profiles: Sequence[str], paths: Sequence[Path]) -> Iterator[Note]:
-    """Compose reads an override by itself only if no file is named."""
+def _unused(project: Project, profiles: Sequence[str]) -> Iterator[Note]:
     services = (project.data.get("services") or {}).values()
     if unused := sorted(set(profiles) - {name for spec in services for name in spec.get("profiles", ())}):
         yield Note(ALL, "changed", f"without the profiles {', '.join(unused)}; COMPOSE_PROFILES chooses some")
-    for override in (paths[0].with_suffix(f".override{suffix}") for suffix in (".yaml", ".yml")):
-        if override.is_file() and override not in paths:
-            yield Note(ALL, "to do", f"{override.name} was not read: name it too, if it is not only for development")
+
+
+def _overrides(named: Sequence[Path], paths: Sequence[Path]) -> Iterator[Note]:
+    if added := ", ".join(path.name for path in paths[len(named) :]):
+        yield Note(ALL, "changed", f"with {added}, as under Compose; COMPOSE_FILE={named[0].name} leaves that out")
+    elif unread := [name for name in _OVERRIDES if (path := named[0].with_name(name)).is_file() and path not in paths]:
+        yield Note(ALL, "changed", f"without {unread[0]}, as under Compose with these files")
 
 
 def look(path: str) -> Source:
@@ -137,8 +165,9 @@ def _files(folder: Path) -> Iterator[Path]:
 
 
 def _file(path: Path) -> LocalFile:
-    content, is_program = path.read_bytes(), bool(path.stat().st_mode & stat.S_IXUSR)
+    content, status = path.read_bytes(), path.stat()
+    rights = status.st_mode & 0o777, status.st_uid, status.st_gid
     try:
-        return LocalFile(None if b"\0" in content else content.decode(), len(content), is_program)
+        return LocalFile(None if b"\0" in content else content.decode(), len(content), *rights)
     except UnicodeDecodeError:
-        return LocalFile(None, len(content), is_program)
+        return LocalFile(None, len(content), *rights)

@@ -123,7 +123,7 @@ def _report_layout(interview: Interview, site: Site) -> None:
 
 
 async def _domain(interview: Interview, site: Site, composition: Composition | None) -> str:
-    domain = interview.request.domain
+    domain = "" if composition and composition.front else interview.request.domain
     if (
         domain is None
         and not (interview.request.docker or site.busy)

@@ -12,9 +12,11 @@ from pydantic import ValidationError
 from core.model.compose import process
 from core.model.compose.filling import fillers
 from core.model.compose.leftovers import report_leftovers
+from core.model.compose.lifetime import is_restarted, runs_once
 from core.model.compose.mounts import Mounts, drop_stored_secrets
 from core.model.compose.names import choose_names
 from core.model.compose.order import order_services
+from core.model.compose.owners import settle_writers
 from core.model.compose.ports import convert_ports
 from core.model.compose.project import Data, Note, Project, Service, Target
 from core.model.compose.secrets import Secrets
@@ -30,12 +32,16 @@ _FIRST = ("name", "image", "build", "after", "entrypoint", "command", "env", "po
 
 @dataclass(frozen=True, slots=True)
 class Conversion:
-    """The applications as a document has them, their `replicas` by name, and the `secrets` by their files' names."""
+    """The applications as a document has them, their `replicas` by name, and the `secrets` by their files' names.
+
+    Of the `undecided` services nothing tells whether they run once; the conversion is not to be used while it has any.
+    """
 
     applications: tuple[Data, ...]
     replicas: dict[str, int]
     secrets: dict[str, str]
     notes: tuple[Note, ...]
+    undecided: tuple[str, ...]
 
 
 def convert(project: Project, target: Target, reserved: Collection[str] = ()) -> Conversion:
@@ -50,6 +56,8 @@ def convert(project: Project, target: Target, reserved: Collection[str] = ()) ->
     for service in running:
         mounts.convert(service)
     choose_names(running, reserved, target)
+    for service in running:
+        service.runs_once = runs_once(service, running)
     convert_ports(running, project, target)
     remaining = order_services(running)
     for service in remaining:
@@ -60,9 +68,11 @@ def convert(project: Project, target: Target, reserved: Collection[str] = ()) ->
     applications = [*remaining, *(() if target.docker else fillers(remaining, project, reserved))]
     for filler in applications[len(remaining) :]:
         mounts.cover_image(filler)
+    settle_writers(applications, target)
     notes = [*(note for service in services for note in service.notes), *_general_notes(remaining, target)]
     replicas = {service.name: service.replicas for service in applications}
-    return Conversion(tuple(map(_application, applications)), replicas, secrets, tuple(dict.fromkeys(notes)))
+    undecided = tuple(service.key for service in running if service.runs_once is None)
+    return Conversion(tuple(map(_application, applications)), replicas, secrets, tuple(dict.fromkeys(notes)), undecided)
 
 
 def unescaped(data: Any) -> Any:
@@ -119,6 +129,8 @@ def _general_notes(services: Sequence[Service], target: Target) -> Iterator[Note
     if any(volume["kind"] == "claim" for volume in volumes):
         empty = "" if target.docker else ", also of an image's files at their paths, unless a job copies them"
         yield Note(ALL, "changed", f"claims start empty{empty}; no data is copied")
+    if others := [service.key for service in services if not (service.runs_once or is_restarted(service))]:
+        yield Note(ALL, "changed", f"restarted whenever they end, which Compose would not do: {', '.join(others)}")
     if any("probe" in service.fields for service in services):
         yield Note(ALL, "changed", "a `healthcheck` is a probe: it runs at least every 10 s, and must pass")
     if any("check" in port for service in services for port in service.fields["ports"]):

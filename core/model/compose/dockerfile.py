@@ -1,16 +1,22 @@
-"""What a Dockerfile plainly says: its base, volumes and ports, and what it copies where. Variables are not expanded."""
+"""What a Dockerfile plainly says: its base, what it declares, and what it copies where. Variables are not expanded."""
 
 from __future__ import annotations
 
+import json
 import posixpath
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass
+from contextlib import suppress
+from dataclasses import dataclass, replace
 
 from core.model.compose.project import Data, Project
 from core.model.host_data import is_within
+from core.model.images.facts import ImageFacts, volume_paths
 
-_INSTRUCTION = re.compile(r"(?im)^[ \t]*(FROM|WORKDIR|COPY|ADD|EXPOSE|VOLUME)[ \t]+(.*)")
+_INSTRUCTION = re.compile(r"(?im)^[ \t]*(FROM|WORKDIR|COPY|ADD|EXPOSE|VOLUME|USER|ENTRYPOINT|CMD)[ \t]+(.*)")
+
+Instruction = tuple[str, str]
+"""A verb, and the rest of its line."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,29 +45,51 @@ def dockerfile(build: Data, project: Project) -> str | None:
     return file.text if file else None
 
 
-def exposed(build: Data, project: Project) -> list[str]:
-    """The words of its EXPOSE instructions."""
-    return [word for verb, words in _instructions(build, project) if verb == "EXPOSE" for word in words]
-
-
-def final_stage(build: Data, project: Project) -> tuple[str, list[str]]:
-    """The image that the result builds on, and the volumes that its stages add; "" if the base is not known."""
-    stages, stage = dict[str, tuple[str, list[str]]](), ("", list[str]())
-    for verb, words in _instructions(build, project):
-        plain = [word for word in words if not word.startswith("--")] or [""]
+def final_stage(build: Data, project: Project) -> tuple[str, list[Instruction]]:
+    """The image that the result builds on, and the instructions that lead to it; "" if the base is not known."""
+    stages, stage = dict[str, tuple[str, list[Instruction]]](), ("", list[Instruction]())
+    for verb, rest in _instructions(build, project):
+        plain = [word for word in _words(rest) if not word.startswith("--")] or [""]
         if verb == "FROM":
-            base, volumes = stages.get(
-                plain[0].lower(), ("" if "$" in plain[0] or plain[0] == "scratch" else plain[0], [])
-            )
-            stage = stages[plain[-1].lower() if plain[1:] else ""] = base, list(volumes)
-        elif verb == "VOLUME":
-            stage[1].extend(word for each in plain for word in re.split(r'[",]+', each) if word and "$" not in word)
+            is_image = "$" not in plain[0] and plain[0] != "scratch"
+            base, earlier = stages.get(plain[0].lower(), (plain[0] if is_image else "", []))
+            stage = stages[plain[-1].lower() if plain[1:] else ""] = base, list(earlier)
+        else:
+            stage[1].append((verb, rest))
     return stages.get(build["target"].lower(), stage) if build.get("target") else stage
+
+
+def built_facts(build: Data, project: Project, base: ImageFacts) -> ImageFacts:
+    """What the result declares, given what its base does. An ENTRYPOINT drops the base's CMD."""
+    instructions = final_stage(build, project)[1]
+    last = {verb: rest.strip() for verb, rest in instructions}
+
+    def listed(wanted: str) -> list[str]:
+        words = (word for verb, rest in instructions if verb == wanted for word in re.split(r'[][",\s]+', rest))
+        return [word for word in words if word and "$" not in word]
+
+    facts = replace(base, entrypoint=_program(last["ENTRYPOINT"]), command=()) if "ENTRYPOINT" in last else base
+    return replace(
+        facts,
+        volumes=volume_paths((*base.volumes, *listed("VOLUME"))),
+        ports=(*base.ports, *listed("EXPOSE")),
+        user=last.get("USER", base.user),
+        command=_program(last["CMD"]) if "CMD" in last else facts.command,
+    )
+
+
+def _program(rest: str) -> tuple[str, ...]:
+    """What is no list in JSON is a script for a shell."""
+    with suppress(ValueError):
+        if isinstance(words := json.loads(rest), list):
+            return tuple(map(str, words))
+    return "/bin/sh", "-c", rest
 
 
 def copies(build: Data, project: Project) -> Iterator[Copy]:
     """The copies of all stages; a stage that builds on another one keeps its working directory."""
-    instructions, folders, stage = _instructions(build, project), {"": ""}, ""
+    instructions = [(verb, _words(rest)) for verb, rest in _instructions(build, project)]
+    folders, stage = {"": ""}, ""
     last = max((number for number, (verb, _) in enumerate(instructions) if verb == "FROM"), default=0)
     for number, (verb, words) in enumerate(instructions):
         plain = [word for word in words if not word.startswith("--")] or [""]
@@ -85,6 +113,10 @@ def built_texts(build: Data, project: Project) -> list[str]:
     return [file.text for name, file in files if file.text and not re.search(r"(?i)\.md$|compose|\.env", name)]
 
 
-def _instructions(build: Data, project: Project) -> list[tuple[str, list[str]]]:
+def _instructions(build: Data, project: Project) -> list[Instruction]:
     text = re.sub(r"\\[ \t]*\r?\n", " ", dockerfile(build, project) or "")
-    return [(verb.upper(), [word.strip('[]",') for word in rest.split()]) for verb, rest in _INSTRUCTION.findall(text)]
+    return [(verb.upper(), rest) for verb, rest in _INSTRUCTION.findall(text)]
+
+
+def _words(rest: str) -> list[str]:
+    return [word.strip('[]",') for word in rest.split()]

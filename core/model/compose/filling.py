@@ -70,7 +70,9 @@ def _filler(service: Service, claims: Mapping[str, str], name: str) -> Service:
     fields = {"image": own.get("image"), "build": own.get("build"), "entrypoint": ["/bin/sh", *IDLE], "user": "root"}
     paths = ", ".join(claims.values())
     service.note("changed", f"{name} copies the image's files in {paths} into empty claims, with its `sh` and `cp`")
-    return Service(name, {}, name, fields=fields | {"volumes": volumes, "jobs": [job]}, build=service.build)
+    return Service(
+        name, {}, name, fields=fields | {"volumes": volumes, "jobs": [job]}, build=service.build, facts=service.facts
+    )
 
 
 def _start_after(services: Sequence[Service], filler: str, claims: Collection[str]) -> None:

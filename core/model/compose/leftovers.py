@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Mapping
 
@@ -10,8 +11,8 @@ from core.model.compose.project import ENGINES, Data, Service, Target, Weight
 _WITHOUT_EFFECT = frozenset(
     """annotations attach blkio_config cgroup_parent cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period
     cpu_rt_runtime cpu_shares cpuset develop dns dns_opt dns_search domainname init label_file labels logging
-    mem_swappiness memswap_limit oom_kill_disable oom_score_adj pull_policy stdin_open stop_signal storage_opt tty
-    ulimits""".split()  # noqa: SIM905
+    mem_swappiness memswap_limit oom_kill_disable oom_score_adj pull_policy stdin_open stop_signal storage_opt
+    tty""".split()  # noqa: SIM905
 )
 """They tune the engine or serve development; a program runs without them."""
 
@@ -23,6 +24,14 @@ _PROTECTIONS = {
 _SYSTEMS = frozenset({"alpine", "busybox", "debian", "fedora", "node", "python", "ubuntu"})
 """Images whose own command reads a terminal, and ends without one."""
 
+_LIMITS = {"nofile": 2**20, "memlock": 2**16, "stack": 2**23, "msgqueue": 819200} | dict.fromkeys(
+    ("as", "core", "cpu", "data", "fsize", "locks", "nproc", "rss", "rttime"), math.inf
+)
+"""What containers inherit at least, from containerd's unit and from Linux (include/asm-generic/resource.h)."""
+
+_FEWEST_FILES = 1024
+"""Source: github.com/moby/moby, issue 51485."""
+
 _TIGHTENING = re.compile(r"no-new-privileges(?![:=]false)|(?:apparmor|seccomp|label)[:=](?!unconfined|disable)")
 _UNCONFINED = re.compile(r"(?:apparmor|seccomp|systempaths)[:=]unconfined")
 
@@ -32,6 +41,7 @@ def report_leftovers(service: Service, project: Data, target: Target) -> None:
     _networks(service, project.get("networks", {}))
     _security(service)
     _surroundings(service, target)
+    _ulimits(service, target)
     _terminal(service)
     _labels(service, project)
     if not target.docker:
@@ -76,12 +86,24 @@ def _surroundings(service: Service, target: Target) -> None:
     if platform := ("platform" in service.unread and service.take("platform")):
         is_linux = platform.startswith("linux/")
         service.note("changed" if is_linux else "left out", f"`platform: {platform}`: it gets the machine's")
-    if (policy := service.take("restart", "always")) not in ("always", "unless-stopped") and not service.fields.get(
-        "jobs"
-    ):
-        service.note("changed", f"`restart: {policy}`: it is restarted whenever it ends")
+    service.take("restart")
     if (hostname := service.spec.get("hostname")) and (hostname != service.name or not target.docker):
         service.note("changed", f"its own host name is not {hostname}")
+
+
+def _ulimits(service: Service, target: Target) -> None:
+    """A document sets no limits, so a higher one than containers have anyway is missing; -1 is the highest."""
+    for name, limit in service.take("ulimits", {}).items():
+        soft = int(limit.get("soft", 0) if isinstance(limit, dict) else limit)
+        inherited, wanted = _LIMITS.get(name, 0), math.inf if soft < 0 else soft
+        if name == "nofile" and target.docker and wanted > _FEWEST_FILES:
+            service.note("to do", f"`ulimits.nofile`: it gets the engine's, which is {_FEWEST_FILES} from Docker 29 on")
+        elif wanted > inherited:
+            advice = "; turn off its locking of memory, such as `bootstrap.memory_lock`" if name == "memlock" else ""
+            service.note("left out", f"`ulimits.{name}`, which a document cannot raise{advice}")
+        elif wanted < inherited:
+            is_guard = name in ("nproc", "core")
+            service.note("less strict" if is_guard else "changed", f"`ulimits.{name}` is higher than the file asks")
 
 
 def _terminal(service: Service) -> None:

@@ -12,13 +12,15 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from core.model.checks.host_paths import is_permitted
 from core.model.compose.dockerfile import copies
-from core.model.compose.image_volumes import uncovered_paths
+from core.model.compose.images import uncovered_paths
 from core.model.compose.names import label
 from core.model.compose.order import IDLE
+from core.model.compose.owners import file_rights, numeric_user
 from core.model.compose.project import ENGINES, Data, LocalFile, Project, Service, Source, Target
 from core.model.host_data import is_system_path, is_within
 from core.model.images.coverage import CLAIM_SIZE
 from core.model.schema.container_settings import MAX_FILE_BYTES, SHARED_MEMORY, account_ids
+from core.support.redact.texts import secret_spans
 
 MAX_FILES = 50
 """Of one mounted folder; more belong into an image."""
@@ -59,7 +61,7 @@ class Mounts:
     def cover_image(self, service: Service) -> None:
         """Give the volumes of a service's image claims; temporary volumes if each container has data of its own."""
         is_idle = [*service.fields["entrypoint"], *service.fields.get("command", ())][1:] == IDLE
-        for path in uncovered_paths(service, self._project):
+        for path in uncovered_paths(service):
             if is_idle or service.replicas > 1 or (service.build and _DEPENDENCIES.search(path)):
                 service.fields["volumes"][path] = {"kind": "temporary"}
                 service.note("changed", f"{path}, a volume of its image, is temporary")
@@ -199,9 +201,9 @@ class Mounts:
             wanted = posixpath.relpath(source, self._project.folder)
             claim = self._claim(service, path, source, wanted.strip("./") or service.key, mount["read_only"])
             service.note("changed", f"{shown} is the claim {claim}")
-            owner = account_ids(service.fields.get("user", "root"))[0]
+            owner = account_ids(numeric_user(service, service.fields.get("user", "root")))[0]
             if owner and self._target.docker and not mount["read_only"]:
-                # The folder was this user's; Docker's new volume is root's, and one of `local-path` is everybody's.
+                # The folder was this user's; Docker's new volume is root's.
                 service.fields["volumes"][path]["owner"] = owner
 
     def _shared_root(self, source: str) -> str:
@@ -237,8 +239,17 @@ class Mounts:
         """Only a secret's file travels byte for byte, and is not stored with the document."""
         service.texts.append(file.text or "")
         is_secret = file.text is None or "PRIVATE KEY" in file.text or posixpath.basename(source).startswith(".env")
+        is_secret = is_secret or (
+            (file.is_private or any(secret_spans(file.text or ""))) and self._may_hide(service, path)
+        )
         origin = {"secret": {"file": source}} if is_secret and file.size else {"source": self._target.relative(source)}
-        service.fields["files"][path] = origin | ({"mode": "0755"} if file.is_program else {})
+        service.fields["files"][path] = origin | file_rights(service, path, file, self._target)
+
+    def _may_hide(self, service: Service, path: str) -> bool:
+        """A Docker host has no secret file inside a volume, which may be converted later than the file."""
+        targets = (posixpath.normpath(mount["target"]) for mount in self._mounts(service) if mount["type"] == "volume")
+        lasting = (place for place, volume in service.fields["volumes"].items() if volume["kind"] != "temporary")
+        return not (self._target.docker and any(is_within(path, place) for place in (*targets, *lasting)))
 
     def _granted(self, service: Service, kind: str, entry: Data) -> None:
         declared = self._project.data[kind][entry["source"]]
@@ -254,14 +265,30 @@ class Mounts:
         else:
             service.note("left out", f"the external {kind[:-1]} {entry['source']}: give it a `file`")
         if entry.keys() & {"mode", "uid", "gid"}:
-            service.note("changed", f"{path} belongs to root, and all in the container may read it")
+            self._granted_rights(service, path, entry, is_mounted="file" in declared)
+
+    def _granted_rights(self, service: Service, path: str, entry: Data, *, is_mounted: bool) -> None:
+        """Compose mounts a `file` as it is, and ignores these keys for it (compose-spec, 05-services.md, "secrets")."""
+        if is_mounted or (file := service.fields["files"].get(path)) is None:
+            service.note("changed", f"`mode`, `uid` and `gid` do not count for {path}, as under Compose")
+            return
+        mode, ids = entry.get("mode", 0o444), (str(entry.get(key, "")) for key in ("uid", "gid"))
+        wanted = LocalFile(
+            "",
+            0,
+            int(mode, 8) if isinstance(mode, str) else mode,
+            *(int(each) if each.isdecimal() else 0 for each in ids),
+        )
+        described = file if isinstance(file, dict) else {"content": file}
+        service.fields["files"][path] = described | file_rights(service, path, wanted, self._target)
 
     def _granted_file(self, service: Service, source: str, path: str, *, is_secret: bool) -> None:
         local = self._project.look(source)
         if local.kind == "missing":
             service.note("to do", f"create {self._target.relative(source)}, which it mounts")
         if is_secret:
-            service.fields["files"][path] = {"secret": {"file": source}}
+            rights = file_rights(service, path, local.files[""], self._target) if "" in local.files else {}
+            service.fields["files"][path] = {"secret": {"file": source}} | rights
         elif local.kind == "missing":
             service.fields["files"][path] = {"source": self._target.relative(source)}
         else:

@@ -13,6 +13,7 @@ _NO_HOST_VARIABLE = re.compile(r"(?i)(user(name)?|pass(word)?|pwd|database|db|db
 _BINDING = re.compile(r"(?i)(?<!advertised_)(?<!advertise_)listen(?!er_)|bind")
 _BEFORE_HOST = r"://|@|@tcp\(|(?i:host|hostname|server|source|addr|address)[\"']?[ \t]{0,9}[=: ][ \t]{0,9}[\"']?|\s-h ?"
 _DOCKERS_OWN = ("host.docker.internal", "gateway.docker.internal")
+_DOCKERS_RESOLVER = re.compile(r"(?m)^[^#\n]*(?<![\d.])127\.0\.0\.11(?![\d.])")
 
 
 def label(text: str, taken: Collection[str] = ()) -> str:
@@ -71,6 +72,7 @@ def choose_names(services: Sequence[Service], reserved: Collection[str], target:
         _rename_hosts(service, renamed)
         _report_addresses(service, services)
         if not target.docker:
+            _report_resolver(service)
             _name_itself_locally(service)
 
 
@@ -175,3 +177,11 @@ def _report_addresses(service: Service, services: Sequence[Service]) -> None:
         service.note("changed", f"runs without `extra_hosts`: {', '.join(unused)}")
     if any("ipv4_address" in (network or {}) for network in service.spec.get("networks", {}).values()):
         service.note("changed", "it has no address of its choice")
+
+
+def _report_resolver(service: Service) -> None:
+    """The cluster's DNS is no substitute: nginx and HAProxy do not complete a short name with the search path."""
+    texts = (*service.env.values(), *service.words, *service.texts, *service.built_texts)
+    if any(map(_DOCKERS_RESOLVER.search, texts)):
+        advice = "drop it, and write siblings' names without a variable; their addresses do not change"
+        service.note("left out", f"Docker's resolver 127.0.0.11, which a pod lacks: {advice}")

@@ -2,17 +2,13 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 
-from core.model.compose.project import Data, Service
+from core.model.compose.lifetime import is_tool
+from core.model.compose.names import mentions
+from core.model.compose.project import INTERPRETERS, SHELL, Data, Service
 from core.model.schema.container import COMMANDS
 
-_ONCE = re.compile(
-    r"(?i)(?<![a-z])(migrat\w*|init(db|iali[sz]er?)?|setup|seed(er)?|bootstrap|create(buckets?|db)?|permissions?|perms"
-    r"|chown)(?![a-z])"
-)
-_SHELL = re.compile(r"(.*/)?(a|ba|da)?sh")
 IDLE = ["-c", "trap exit TERM; while :; do sleep 3600 & wait; done"]
 """The arguments of a shell that only waits."""
 
@@ -25,8 +21,8 @@ def order_services(services: Sequence[Service]) -> list[Service]:
     needs = {
         key: {other for other in service.take("depends_on", {}) if other in by_key} for key, service in by_key.items()
     }
-    for service in [service for service in services if runs_once(service, services)]:
-        others = [other for other in by_key.values() if not runs_once(other, services)]
+    for service in [service for service in services if service.runs_once]:
+        others = [other for other in by_key.values() if not other.runs_once]
         if owner := _owner(service, others, needs):
             _add_job(service, owner)
             _merge(needs, service.key, owner.key)
@@ -38,19 +34,6 @@ def order_services(services: Sequence[Service]) -> list[Service]:
     for key, service in by_key.items():
         service.fields["after"] = sorted(by_key[other].name for other in needs[key])
     return list(by_key.values())
-
-
-def runs_once(service: Service, services: Sequence[Service]) -> bool:
-    """Others wait for its end; or it is neither restarted nor reached, and is a script or has such a name."""
-    spec = service.spec
-    conditions = (other.spec.get("depends_on", {}).get(service.key, {}).get("condition") for other in services)
-    stays = spec.get("restart") in ("always", "unless-stopped") or spec.get("ports") or spec.get("expose")
-    program = (spec.get("entrypoint") or spec.get("command") or [""])[0]
-    policy = spec.get("restart") or spec.get("deploy", {}).get("restart_policy", {}).get("condition")
-    is_script = policy in ("no", "none") and _SHELL.fullmatch(program) and "healthcheck" not in spec
-    return "service_completed_successfully" in conditions or bool(
-        (_ONCE.search(service.key) or is_script) and not stays
-    )
 
 
 def _reached(needs: dict[str, set[str]], key: str) -> set[str]:
@@ -65,6 +48,7 @@ def _reached(needs: dict[str, set[str]], key: str) -> set[str]:
 def _owner(service: Service, others: Sequence[Service], needs: dict[str, set[str]]) -> Service | None:
     """An application that has all that the job needs, and can start right after it without a circle."""
     earlier = _reached(needs, service.key)
+    earlier |= {other.key for other in others if other.is_database or mentions(service, other.name)}
     fitting = [other for other in others if other.key not in earlier and _has_all(other, service)]
     later = {key for key in needs if service.key in _reached(needs, key)}
     first = [other for other in fitting if not _reached(needs, other.key) & later]
@@ -97,10 +81,17 @@ def _add_job(service: Service, owner: Service) -> None:
 def _keep_for_job(service: Service) -> bool:
     """Make it an application that only waits, with the job; that needs a shell, and the program that the job runs."""
     entrypoint, command = service.fields["entrypoint"], service.fields["command"]
-    if not entrypoint and not (command and _SHELL.fullmatch(command[0])):
+    is_program = command and (SHELL.fullmatch(command[0]) or is_tool(command[0]) or INTERPRETERS.fullmatch(command[0]))
+    if not (entrypoint or is_program):
+        entrypoint, command = [*service.facts.entrypoint], command or [*service.facts.command]
+        # An image that has told its command, and no entry point, has none.
+        is_program = bool(service.facts.command)
+    if not (entrypoint or is_program):
         service.note("left out", "the service, which runs once: with an `entrypoint`, it becomes a job")
         return False
-    idle = {"entrypoint": ["/bin/sh", *IDLE], "command": []} if entrypoint else {"command": [command[0], *IDLE]}
+    shell = command[0] if command and SHELL.fullmatch(command[0]) else "sh"
+    idle = {"entrypoint": ["/bin/sh", *IDLE], "command": []} if entrypoint else {"command": [shell, *IDLE]}
+    service.fields |= {"entrypoint": entrypoint, "command": command}
     service.fields |= {"jobs": [_job(service)], "ports": [], **idle}
     service.fields.pop("probe", None)
     service.note("changed", "it runs once, as the job of an application that only waits; a change runs it again")

@@ -7,11 +7,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from core.model.checks.addons import INGRESS_PORTS
-from core.model.compose.dockerfile import exposed
+from core.model.compose.images import image_facts
 from core.model.compose.leftovers import is_cut_off
 from core.model.compose.names import host_spans, labelled_texts, mentions
-from core.model.compose.order import runs_once
-from core.model.compose.project import Data, Project, Service, Target, image_program
+from core.model.compose.project import DATABASES, Data, Project, Service, Target, image_program
 from core.model.ports.allocation import RESERVED
 from core.model.schema.scope import Protocol
 
@@ -20,25 +19,12 @@ Port = tuple[int, str]
 MAX_RANGE = 128
 """The most ports of one protocol that a service gets."""
 
-_DATABASES = {
-    **dict.fromkeys(("postgres", "postgresql", "postgis", "pgvector", "timescaledb", "timescaledb-ha"), (5432,)),
-    **dict.fromkeys(("mariadb", "mysql", "mysql-server", "percona", "percona-server"), (3306,)),
-    **dict.fromkeys(("redis", "valkey", "keydb", "dragonfly", "redis-stack", "redis-stack-server"), (6379,)),
-    **dict.fromkeys(("mongo", "mongodb"), (27017,)),
-    **dict.fromkeys(("elasticsearch", "opensearch"), (9200,)),
-    **dict.fromkeys(("azure-sql-edge", "mssql-server"), (1433,)),
-    "memcached": (11211,),
-    "rabbitmq": (5672,),
-    "clickhouse-server": (8123, 9000),
-    "zookeeper": (2181,),
-}
-"""Servers that only their siblings need, with the ports that they have by default."""
-
 _HELPERS = {"guacd": 4822, "immich-machine-learning": 3003, "minio": 9000}
 """Servers whose clients have the port built in (the Dockerfiles of guacd and MinIO; immich-charts, values.yaml)."""
 
 _SCHEMES = {"http": 80, "https": 443, "ws": 80, "redis": 6379, "postgres": 5432, "postgresql": 5432, "mysql": 3306}
 _SCHEMES |= {"mongodb": 27017, "amqp": 5672, "nats": 4222, "ldap": 389}
+_HTTPS = 443
 _EVERYWHERE = ("", "0.0.0.0", "::")
 _LOOPBACK = ("localhost", "127.0.0.1", "0.0.0.0")
 _PROBED = re.compile(rf"(?:{'|'.join(map(re.escape, _LOOPBACK))})(?:[ /]|\W{{1,4}}port\W{{1,3}})(\d{{2,5}})\b")
@@ -50,10 +36,27 @@ def web_ports(project: Project) -> tuple[list[tuple[str, int]], list[tuple[str, 
     ports: dict[tuple[str, int], bool] = {}
     for key, spec in project.data["services"].items():
         declared = [(*_port(entry), _is_open(entry, spec, project)) for entry in spec.get("ports", ())]
-        for number, protocol, is_open in (*declared, *((*port, False) for port in _exposed(spec.get("expose", ())))):
-            if protocol == "TCP" and number not in _DATABASES.get(image_program(spec), ()):
+        private = _exposed(spec.get("expose") or (() if declared else image_facts(spec, project).ports))
+        for number, protocol, is_open in (*declared, *((*port, False) for port in private)):
+            if protocol == "TCP" and number not in DATABASES.get(image_program(spec), ()):
                 ports[key, number] = is_open or ports.get((key, number), False)
     return [port for port in ports if ports[port]], [port for port in ports if not ports[port]]
+
+
+def own_https(project: Project) -> str:
+    """The service that answers at the machine's port 443, such as a proxy with its own certificates; or ""."""
+    entries = ((key, spec, entry) for key, spec in project.data["services"].items() for entry in spec.get("ports", ()))
+    secure = (each for each in entries if each[2].get("published") == str(_HTTPS) and _port(each[2])[1] == "TCP")
+    return next((key for key, spec, entry in secure if _is_open(entry, spec, project)), "")
+
+
+def _report_proxy(service: Service, project: Project, web: tuple[str, int]) -> None:
+    """The ingress controller ends TLS, and speaks plain HTTP to the port that has the domain."""
+    is_front = service.key == own_https(project)
+    if service.key == web[0] and (is_front or any(entry["target"] == _HTTPS for entry in service.take("ports", ()))):
+        service.note("left out", f"its own HTTPS: port {web[1]} gets plain HTTP, which it must not redirect")
+    elif is_front:
+        service.note("less strict", f"the domain leads past it to {web[0]}, without its rules and logins")
 
 
 def convert_ports(services: Sequence[Service], project: Project, target: Target) -> None:
@@ -61,10 +64,12 @@ def convert_ports(services: Sequence[Service], project: Project, target: Target)
     taken = {(number, "TCP") for number in INGRESS_PORTS if target.web}
     for service in services:
         ports = _declared(service, project, target, taken)
+        if target.web:
+            _report_proxy(service, project, target.web)
         _add_usual(service, ports)
         _check_one(service, ports)
         if not target.docker:
-            _add_used(service, ports, services, project)
+            _add_used(service, ports, services)
         service.fields["ports"] = [
             {"port": number, **fields} | ({} if protocol == "TCP" else {"protocol": protocol})
             for (number, protocol), fields in ports.items()
@@ -118,7 +123,7 @@ def _why_private(service: Service, entry: Data, fields: Data, project: Project, 
         return f"is published once, and not as {published or 'another number'}"
     if not _is_open(entry, service.spec, project):
         return f"is internal: the file has it only at {entry.get('host_ip') or 'an internal network'}"
-    if service.program in _DATABASES:
+    if service.program in DATABASES:
         return "is internal, as a database's should be; `scope: public` opens it to everybody"
     if target.web and is_tcp and published in map(str, INGRESS_PORTS):
         return f"is internal: host names have port {published}; give it a `host` of its own"
@@ -142,14 +147,14 @@ def _add_usual(service: Service, ports: dict[Port, Data]) -> None:
     """A database has its usual port, unless something may have given it another one."""
     settings = " ".join((*service.env, *service.fields["entrypoint"], *service.fields["command"], *service.texts))
     is_sure = not re.search(r"(?i)port(?![a-z])| -p ", settings)
-    for number in _DATABASES.get(service.program, ()):
+    for number in DATABASES.get(service.program, ()):
         ports.setdefault((number, "TCP"), {} if is_sure else {"check": False})
 
 
-def _add_used(service: Service, ports: dict[Port, Data], services: Sequence[Service], project: Project) -> None:
+def _add_used(service: Service, ports: dict[Port, Data], services: Sequence[Service]) -> None:
     """In a cluster, siblings reach only declared ports. A guess must not count for the health."""
     used = {(number, "TCP") for other in services for number in _asked_for(other, service.name)}
-    used |= set(_exposed(exposed(service.build, project) if service.build else ()))
+    used |= set(_exposed(service.facts.ports if service.build or services[1:] else ()))
     probe = " ".join(service.fields.get("probe", {}).get("command", ()))
     used |= {(number, "TCP") for name in _LOOPBACK for number in _ports_after(name, probe)}
     used |= {(int(number), "TCP") for number in _PROBED.findall(probe)}
@@ -163,7 +168,7 @@ def _add_used(service: Service, ports: dict[Port, Data], services: Sequence[Serv
 
 
 def _report_unreachable(service: Service, others: Sequence[Service]) -> None:
-    if runs_once(service, others):
+    if service.runs_once:
         return
     users = [
         other.key
@@ -181,7 +186,7 @@ def _check_one(service: Service, ports: dict[Port, Data]) -> None:
 
     def rank(port: Port) -> tuple[bool, ...]:
         fields = ports[port]
-        is_usual = port[0] in _DATABASES.get(service.program, ())
+        is_usual = port[0] in DATABASES.get(service.program, ())
         return "host" in fields, is_usual, "scope" in fields, port[0] == 80, port[0] not in (22, 443)
 
     checked = [port for port, fields in ports.items() if port[1] == "TCP" and "check" not in fields]

@@ -10,7 +10,9 @@ import posixpath
 import re
 from collections.abc import Iterable
 
-from core.model.compose.dockerfile import built_texts, dockerfile
+from core.model.compose.dockerfile import built_texts
+from core.model.compose.images import base_image, chosen_build, declared_build, image_facts, is_buildable
+from core.model.compose.owners import numeric_user
 from core.model.compose.project import Data, Project, Service, Target
 from core.model.schema.container import MAX_GRACE_PERIOD
 from core.model.schema.container_settings import account_ids
@@ -24,8 +26,6 @@ _PERIOD = 10
 
 _ONLY_FOR_SPEED = frozenset({"cache_from", "cache_to", "no_cache", "pull", "tags", "labels", "network", "shm_size"})
 _LEAST = {"cpu": "10m", "memory": "6Mi"}
-_ACCOUNTS = {"nobody": "65534", "nogroup": "65534"}
-"""The same in Debian, Ubuntu, Alpine and BusyBox."""
 
 
 def seconds(duration: str) -> int:
@@ -41,28 +41,28 @@ def memory(size: int) -> str:
 
 
 def convert_image(service: Service, project: Project, target: Target) -> None:
-    """A service without `build` may use the image that another one builds."""
-    image, build = service.take("image"), service.take("build")
-    builders = (spec for spec in project.data["services"].values() if image and spec.get("image") == image)
-    build = build or next((spec["build"] for spec in builders if spec.get("build")), None)
-    if build and image and not _is_buildable(build, project):
-        service.note("changed", "`build` has no Dockerfile here, so the image is pulled")
-    elif build:
-        service.build, service.built_texts = build, built_texts(build, project)
-        service.fields["build"] = _build(service, dict(build), project, target)
-        return
-    service.fields["image"] = image or ""
-
-
-def _is_buildable(build: Data, project: Project) -> bool:
-    return "dockerfile_inline" in build or dockerfile(build, project) is not None
+    """Its `image` or its `build`, whichever Compose would use on a new machine."""
+    spec, image = dict(service.spec), service.take("image")
+    service.take("build")
+    service.build, service.facts = chosen_build(spec, project), image_facts(spec, project)
+    service.base = base_image(spec, service.build, project)
+    if service.build:
+        service.built_texts = built_texts(service.build, project)
+        service.fields["build"] = _build(service, dict(service.build), project, target)
+    else:
+        service.fields["image"] = image or ""
+    if image and service.build and spec.get("pull_policy") not in ("build", "never"):
+        service.note("changed", f"it is built, because no registry has shown {image}; `image` would pull that")
+    elif not service.build and (unused := declared_build(spec, project)):
+        reason = "`pull_policy: build` would build it" if is_buildable(unused, project) else "there is no Dockerfile"
+        service.note("changed", f"{image} is pulled, as Compose would, and not built; {reason}")
 
 
 def _build(service: Service, build: Data, project: Project, target: Target) -> Data | str:
     if not build["context"].startswith("/"):
         service.note("left out", "`build` from a URL: clone it into a folder with the service's name")
         build["context"] = posixpath.join(project.folder, service.key)
-    elif not _is_buildable(build, project):
+    elif not is_buildable(build, project):
         service.note("to do", f"{build['context']} has no {build.get('dockerfile', 'Dockerfile')} to build from")
     context, file = build.pop("context"), build.pop("dockerfile", "Dockerfile")
     file = posixpath.relpath(file, context) if file.startswith("/") else posixpath.normpath(file)
@@ -121,20 +121,11 @@ def convert_rights(service: Service, target: Target) -> None:
     service.fields["capabilities"] = {verb: names for verb, names in changes.items() if names}
     service.fields["privileged"] = service.take("privileged")
     if user := service.take("user", "").strip(":"):
-        accounts = _ACCOUNTS | _own_accounts(service)
-        numbers = ":".join(accounts.get(part, part) for part in user.split(":"))
+        numbers = numeric_user(service, user)
         if target.docker or None not in account_ids(numbers):
             service.fields["user"] = user if target.docker else numbers
         else:
             service.note("left out", f"`user: {user}`: a pod needs the number, which `id` shows in the image")
-
-
-def _own_accounts(service: Service) -> dict[str, str]:
-    """The ids that PostgreSQL's official images fix (docker-library/postgres, its Dockerfiles)."""
-    image = service.fields.get("image", "")
-    if not re.match(r"(docker\.io/)?(library/)?postgres($|[:@])", image):
-        return {}
-    return {"postgres": "70" if "alpine" in image else "999"}
 
 
 def _capabilities(names: Iterable[str]) -> list[str]:

@@ -19,6 +19,25 @@ Weight = Literal["changed", "to do", "less strict", "left out"]
 ENGINES = re.compile(r"(docker|podman)\.sock$|^/var/lib/docker\b")
 """The paths through which a container reaches its engine."""
 
+SHELL = re.compile(r"(.*/)?(a|ba|da)?sh")
+INTERPRETERS = re.compile(r"bundle|composer|java|node|np[mx]|php|pnpm|poetry|python[\d.]*|rails|rake|ruby|uv|yarn")
+
+DATABASES = {
+    **dict.fromkeys(("postgres", "postgresql", "postgis", "pgvector", "timescaledb", "timescaledb-ha"), (5432,)),
+    **dict.fromkeys(("mariadb", "mysql", "mysql-server", "percona", "percona-server"), (3306,)),
+    **dict.fromkeys(("redis", "valkey", "keydb", "dragonfly", "redis-stack", "redis-stack-server"), (6379,)),
+    **dict.fromkeys(("mongo", "mongodb"), (27017,)),
+    **dict.fromkeys(("elasticsearch", "opensearch"), (9200,)),
+    **dict.fromkeys(("azure-sql-edge", "mssql-server"), (1433,)),
+    "memcached": (11211,),
+    "rabbitmq": (5672,),
+    "clickhouse-server": (8123, 9000),
+    "zookeeper": (2181,),
+}
+"""Servers that only their siblings need, with the ports that they have by default."""
+
+_OTHER_STORES = ("cassandra", "couchdb", "crate", "etcd", "influxdb", "neo4j", "prometheus")
+
 
 @dataclass(frozen=True, slots=True)
 class Note:
@@ -35,7 +54,14 @@ class LocalFile:
 
     text: str | None
     size: int
-    is_program: bool = False
+    mode: int = 0o644
+    user: int = 0
+    group: int = 0
+
+    @property
+    def is_private(self) -> bool:
+        """Whether others may not read it."""
+        return not self.mode & 0o004
 
 
 @dataclass(frozen=True, slots=True)
@@ -107,6 +133,11 @@ class Service:
     copying_paths: set[str] = field(default_factory=set)
     """The paths of the volumes into which Docker copies what the image has there."""
     build: Data | None = None
+    base: str = ""
+    """The image that it runs, or builds on."""
+    facts: ImageFacts = field(default_factory=ImageFacts)
+    runs_once: bool | None = False
+    """None if nothing tells."""
     file_bytes: int = 0
     unread: set[str] = field(init=False)
 
@@ -130,6 +161,16 @@ class Service:
     def program(self) -> str:
         """The image's name without registry, owner and tag; "" for one that is built."""
         return "" if self.build else image_program(self.spec)
+
+    @property
+    def is_database(self) -> bool:
+        """Whether it is the server of a database's image, and no script that uses its clients."""
+        program = image_program({"image": self.base})
+        is_script = any(map(SHELL.fullmatch, [*self.fields["entrypoint"], *self.fields.get("command", ())][:1]))
+        is_client = self.runs_once or (
+            is_script and not re.search(r"entrypoint|server|mysqld |mongod ", str(self.words))
+        )
+        return (program in DATABASES or program in _OTHER_STORES) and not is_client
 
     @property
     def words(self) -> list[str]:

@@ -7,14 +7,14 @@ import shlex
 from collections.abc import Callable, Iterator, Sequence
 from itertools import pairwise
 
-from core.model.compose.project import Data, Service, Target
+from core.model.compose.project import SHELL, Data, Service, Target
 from core.support.errors import Refusal
-from core.support.redact.names import is_random_key, is_secret_name
-from core.support.redact.texts import is_harmless, secret_spans
+from core.support.redact.names import is_secret_name
+from core.support.redact.texts import hide_spans, is_harmless, secret_spans
+from core.support.redact.variables import contains_secret, is_secret_variable, may_be_sensitive
 
 Span = tuple[int, int]
 
-_SHELL = re.compile(r"(.*/)?(a|ba|da)?sh")
 _INERT = re.compile(r"[\w.@%+=:,/-]+")
 """Text that a shell reads as it is, in any quotes."""
 
@@ -50,13 +50,19 @@ class Secrets:
     def move(self, service: Service) -> None:
         """Raises `Refusal` for a secret that a Docker host could only get on a command line."""
         self._move_variables(service)
+        if kept := [
+            name for name, text in service.env.items() if isinstance(text, str) and may_be_sensitive(name, text)
+        ]:
+            service.note("changed", f"{', '.join(kept)}: not taken for secret, and so in the document as text")
         for owner in (service.fields, *service.fields.get("jobs", ())):
             self._move_arguments(service, owner)
         if probe := service.fields.get("probe"):
             probe["command"] = self._by_shell(service, probe["command"])
         for path, file in service.fields["files"].items():
-            if isinstance(file, str) and self._spans(file):
-                service.fields["files"][path] = {"secret": self._location(service, path.rpartition("/")[2], file)}
+            described = dict(file) if isinstance(file, dict) else {"content": file}
+            if self._spans(text := described.pop("content", "")):
+                location = self._location(service, path.rpartition("/")[2], text)
+                service.fields["files"][path] = {"secret": location} | described
 
     def _location(self, service: Service, name: str, text: str) -> Data:
         file = next((file for file, value in self.files.items() if value == text), "")
@@ -81,6 +87,7 @@ class Secrets:
         spans = {name: self._spans(text) for name, text in texts.items()}
         for name, text in texts.items():
             is_foreign = any(text[start:end] not in self._known for start, end in spans[name])
+            is_foreign = is_foreign or contains_secret(name, hide_spans(text, spans[name]))
             if _is_secret(name, text) or is_foreign or spans[name] == [(0, len(text))]:
                 service.env[name] = {"kind": "secret", **self._location(service, name, text)}
                 if text != text.rstrip("\n") or "\r" in text:
@@ -135,8 +142,10 @@ class Secrets:
 
     def _own_start(self, service: Service, entrypoint: Sequence[str]) -> list[str]:
         """What the image puts before the words."""
-        if entrypoint or (service.program in _OWN_START and "bitnami" not in service.spec["image"]):
-            return [] if entrypoint else [_OWN_START[service.program]]
+        if entrypoint or service.facts.entrypoint or (service.facts.command and not service.build):
+            return [] if entrypoint else [*service.facts.entrypoint]
+        if service.program in _OWN_START and "bitnami" not in service.spec["image"]:
+            return [_OWN_START[service.program]]
         fix = "put the image's entry point into `entrypoint`, so that a shell can add it; or convert for a cluster"
         raise Refusal(
             "its `command` has a secret, which a Docker host takes only in a variable", where=service.key, fix=fix
@@ -174,10 +183,10 @@ class Secrets:
 
 
 def _is_secret(name: str, text: str) -> bool:
-    """A period is no secret, although its name may have a word such as TOKEN. A random value for JWT is a key."""
+    """A period is no secret, although its name may have a word such as TOKEN."""
     is_setting = _PERIOD_NAME.search(name) and re.fullmatch(r"\d{1,9}[a-z]{0,3}", text)
     is_named = is_secret_name(name) and bool(text.strip()) and not (is_harmless(text) or is_setting)
-    return is_named or is_random_key(re.sub(r"(?i)jwt", "key", name), text)
+    return is_named or is_secret_variable(name, text)
 
 
 def _recognised_spans(text: str) -> Iterator[Span]:
@@ -200,7 +209,7 @@ def _replaced(text: str, spans: Sequence[Span], replacement: Callable[[str, int]
 
 def _script_index(words: Sequence[str]) -> int | None:
     """The place of the script, if the words begin with a shell and its `-c`."""
-    is_script = len(words) > 2 and _SHELL.fullmatch(words[0]) and re.fullmatch(r"-[a-z]*c[a-z]*", words[1])
+    is_script = len(words) > 2 and SHELL.fullmatch(words[0]) and re.fullmatch(r"-[a-z]*c[a-z]*", words[1])
     return 2 if is_script else None
 
 

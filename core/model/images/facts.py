@@ -1,4 +1,4 @@
-"""The volumes, user and ports that an image declares (OCI image specification, config.md)."""
+"""The volumes, user, ports and program that an image declares (OCI image specification, config.md)."""
 
 from __future__ import annotations
 
@@ -24,12 +24,16 @@ class ImageFacts:
     user: str = ""
     ports: tuple[str, ...] = ()
     digest: str = field(default="", compare=False)
+    entrypoint: tuple[str, ...] = ()
+    command: tuple[str, ...] = ()
 
 
 class _Settings(msgspec.Struct, frozen=True, rename="pascal"):
     volumes: dict[str, Any] | None = None
     user: str | None = None
     exposed_ports: dict[str, Any] | None = None
+    entrypoint: list[str] | str | None = None
+    cmd: list[str] | str | None = None
 
 
 def parse_facts(settings: object, image: str, digest: str = "") -> ImageFacts:
@@ -38,8 +42,13 @@ def parse_facts(settings: object, image: str, digest: str = "") -> ImageFacts:
         parsed = msgspec.convert(settings or {}, decodable(_Settings))
     except msgspec.ValidationError as error:
         raise Refusal(f"its configuration is not valid: {error}", where=image) from None
-    ports = tuple(sorted(parsed.exposed_ports or ()))
-    return ImageFacts(volume_paths(parsed.volumes or ()), parsed.user or "", ports, digest)
+    volumes, ports = volume_paths(parsed.volumes or ()), tuple(sorted(parsed.exposed_ports or ()))
+    return ImageFacts(volumes, parsed.user or "", ports, digest, _words(parsed.entrypoint), _words(parsed.cmd))
+
+
+def _words(program: list[str] | str | None) -> tuple[str, ...]:
+    """Docker also accepts one word without a list (moby, api/types/strslice)."""
+    return (program,) if program and isinstance(program, str) else tuple(program or ())
 
 
 def volume_paths(declared: Iterable[str]) -> tuple[str, ...]:

@@ -57,12 +57,6 @@ def is_secret_name(name: str) -> bool:
     return name == "KEY" or (len(words) > 1 and words[-1] in _LAST_OF_SEVERAL)
 
 
-def is_random_key(name: str, value: str) -> bool:
-    """Whether a value looks random, under a name that has a word for a key anywhere: "KEY_HASH", "SALT_2"."""
-    is_random = re.fullmatch(r"[\w+=-][\w+/=-]{15,}", value) and re.search(r"\d", value) and not value.isdecimal()
-    return bool(is_random and re.search(r"(?i)key|salt|secret", name)) and not is_reference(name)
-
-
 def ends_as_secret(name: str) -> bool:
     """Whether a word before a colon names a secret; in a sentence, "ca.key:" and "token-review:" do not."""
     plain = "-" not in name and "." not in name and len(_words(name)) > 1

@@ -13,6 +13,7 @@ from core.support.redact.annotations import from_base64, repeats_object
 from core.support.redact.known import NO_SECRETS, KnownSecrets
 from core.support.redact.names import is_reference, is_secret_name, is_secret_table
 from core.support.redact.texts import HIDDEN, is_harmless, secret_spans
+from core.support.redact.variables import is_secret_variable
 
 CHANGED = "[hidden, changed]"
 EQUAL = "[hidden, equal]"
@@ -233,6 +234,8 @@ def _position_of(table: Mapping[Any, Any], key: Any, parent: _Position) -> _Posi
     """The position of an entry; a `value` takes the `name` next to it, as in a container's `env`, or its parent's."""
     name = str(table.get("name", parent.name) if key == "value" else key)
     names_entry = key == "key" and ("name" in table or "secretName" in table or "path" in table)
+    if name.isupper() and isinstance(table[key], str) and is_secret_variable(name, table[key]):
+        return _Position(name, named_secret=True)
     if parent.name in _LABELS or names_entry or is_reference(name):
         return _Position(name)
     nested = isinstance(table[key], dict | list)

@@ -12,6 +12,10 @@ import pytest
 import yaml
 from click.testing import CliRunner, Result
 
+from core.api.home.proposals import Inquiry, ProposalRequest
+from core.backend.proposals.compose import Composition
+from core.backend.proposals.compose_files import project_of
+from core.backend.proposals.interview import Interview
 from core.cli.main import main
 from tests.simulator.home import Home, home_at
 from tests.unit.compose.converting import require_compose, write
@@ -84,7 +88,7 @@ def test_compose_reads_the_file_and_the_password_leaves_it(home: Home) -> None:
         "",
         "postgres://postgres:$(SECRET_1)@shop-db/postgres",
     )
-    assert all(words in said for words in ("empty: UNSET", "profiles debug", "compose.override.yaml was not read"))
+    assert all(words in said for words in ("empty: UNSET", "profiles debug", "with compose.override.yaml"))
     file = Path(env["SECRET_1"]["file"]).expanduser()
     assert (file.read_text(), stat.S_IMODE(file.stat().st_mode)) == ("c0rrect-h0rse", 0o600)
     assert "c0rrect" not in str(answer)
@@ -135,6 +139,49 @@ def test_unreadable_variables_are_not_shown(home: Home, content: bytes, cause: s
 def test_the_only_published_port_gets_the_domain(home: Home) -> None:
     ports = applications(compose(home, "compose.yaml --domain Shop.Example.org").stdout)["web"]["ports"]
     assert [port for port in ports if "scope" in port] == [{"port": 80, "scope": "public", "host": "shop.example.org"}]
+
+
+@pytest.mark.parametrize(
+    ("files", "chosen", "variables"),
+    [
+        ("compose.yaml", "", {"DEBUG"}),
+        ("compose.yaml live.yaml", "", {"LIVE"}),
+        ("compose.yaml", "COMPOSE_FILE=compose.yaml", set()),
+        ("compose.yaml", "COMPOSE_FILE='./compose.yaml:live.yaml'", {"LIVE"}),
+    ],
+)
+def test_overrides_count_as_under_compose(home: Home, files: str, chosen: str, variables: set[str]) -> None:
+    write(Path(), {"live.yaml": "services: {web: {environment: {LIVE: 1}}}", ".env": f"PASSWORD=c0rrect\n{chosen}\n"})
+    assert applications(compose(home, files).stdout)["web"]["env"].keys() & {"DEBUG", "LIVE"} == variables
+
+
+def test_a_service_without_a_sign_of_its_lifetime_is_refused(home: Home) -> None:
+    Path("other.yaml").write_text("services: {loader: {image: 'postgres:17', command: [python, run.py]}}")
+    assert "loader: nothing tells whether it runs once" in compose(home, "other.yaml", 4).stderr
+
+
+@pytest.mark.parametrize(("answer", "is_job"), [("runs once", True), ("keeps running", False)])
+async def test_or_is_asked_about(answer: str, is_job: bool) -> None:
+    async def ask(inquiry: Inquiry) -> str:
+        assert (inquiry.title, answer in inquiry.choices) == ("loader", True)
+        return answer
+
+    spec = {"command": ["python", "run.py"], "image": "shop", "deploy": {"restart_policy": {"condition": "on-failure"}}}
+    project = project_of(json.dumps({"services": {"loader": spec}}), Path.cwd())
+    composition = Composition(Interview(ProposalRequest("shop"), lambda _: None, ask), project, ())
+    conversion, _ = await composition.convert("shop", "")
+    assert ("jobs" in conversion.applications[0]) == is_job
+
+
+def test_a_proxy_with_its_own_https_keeps_it(home: Home) -> None:
+    front = "front: {image: 'caddy:2', ports: ['80:80', '443:443']}"
+    Path("other.yaml").write_text(f"services: {{{front}, blog: {{image: 'ghost:6'}}}}")
+    kept = compose(home, "other.yaml --domain blog.example.org")
+    ports = applications(kept.stdout)["front"]["ports"]
+    assert [(port["published"], port.get("host")) for port in ports] == [(80, None), (443, None)]
+    assert "with its own certificate" in " ".join(kept.stderr.split())
+    (port,) = applications(compose(home, "other.yaml --domain blog.example.org --web blog").stdout)["blog"]["ports"]
+    assert port == {"port": 2368, "scope": "public", "host": "blog.example.org"}
 
 
 def test_without_compose_it_says_what_to_install(home: Home) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import subprocess
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -14,9 +14,11 @@ from core.api.home.proposals import ProposalRequest
 from core.backend.proposals.compose_files import project_of
 from core.backend.proposals.document import Site, document_text
 from core.model.checks.futile_values import futile_values
+from core.model.checks.writers import several_writers
 from core.model.compose.conversion import Conversion, convert
 from core.model.compose.project import Target
 from core.model.document import parse
+from core.model.images.facts import ImageFacts
 
 Spec = dict[str, Any]
 
@@ -46,15 +48,23 @@ class Converted:
 
 
 def converted(
-    services: dict[str, Spec], folder: Path = Path("/home/ada/shop"), top: Spec | None = None, **target: Any
+    services: dict[str, Spec],
+    folder: Path = Path("/home/ada/shop"),
+    top: Spec | None = None,
+    images: dict[str, ImageFacts] | None = None,
+    **target: Any,
 ) -> Converted:
-    """Services without a `build` get an image."""
+    """Services without a `build` get an image; `images` is what registries have told."""
     specs = {key: ({} if "build" in spec else {"image": "example/app:1"}) | spec for key, spec in services.items()}
     project = project_of(json.dumps({"services": specs, **(top or {})}).replace("$", "$$"), folder)
-    conversion = convert(project, Target("site", str(folder), "/secrets", host_paths=("/srv",), **target), {"alpha"})
+    conversion = convert(
+        replace(project, images=images or {}),
+        Target("site", str(folder), "/secrets", host_paths=("/srv",), **target),
+        {"alpha"},
+    )
     site = Site({"kind": "simulated"}, 1)
     text = document_text(ProposalRequest("site", docker=target.get("docker", False)), site, conversion)
-    parse(text, extra_check=futile_values)
+    assert not list(several_writers(parse(text, extra_check=futile_values)))
     return Converted(conversion, text)
 
 

@@ -6,6 +6,7 @@ import subprocess
 
 import pytest
 
+from core.model.images.facts import ImageFacts
 from core.support.errors import Refusal
 from core.workloads.variable_expansion import expand_non_secret, expand_variables
 from tests.unit.compose.converting import Converted, converted
@@ -60,7 +61,7 @@ def test_a_password_that_is_also_a_name_leaves_the_name() -> None:
 )
 def test_commands_and_probes_print_what_they_did(words: list[str], docker: bool) -> None:
     spec = {"environment": {"PASSWORD": PASSWORD}, "entrypoint": words, "healthcheck": {"test": ["CMD", *words]}}
-    result = converted({"web": spec}, docker=docker)
+    result = converted({"web": spec | {"restart": "always"}}, docker=docker)
     env, web = variables(result, "web"), result["web"]
     program = web["entrypoint"] if docker else [expand_non_secret(word, env) for word in web["entrypoint"]]
     printed = [
@@ -95,3 +96,44 @@ def test_a_password_in_a_variable_with_code_moves() -> None:
     env = {"CONFIG": f"web['port'] = '80'\nweb['root_password'] = '{PASSWORD}'"}
     result = converted({"web": {"environment": env}})
     assert (PASSWORD in result.text, variables(result, "web")) == (False, env)
+
+
+RANDOM = "Qm4tX9vLc2Hs7Pe1Zr8Wd5Ky0Ba3Nf6J"
+
+
+@pytest.mark.parametrize(
+    ("name", "value"),
+    [
+        *((name, RANDOM) for name in ("ACTIVE_RECORD_ENCRYPTION_PRIMARY_KEY", "SSH_HOST_KEY", "MAX_API_KEY", "OTHER")),
+        ("USER_KEY", "f00d" * 5),
+        ("DISCORD_WEBHOOK_URL", f"https://discord.example/api/webhooks/100000000000000001/{RANDOM}"),
+        ("NOTIFICATION_URLS", f"telegram://100000001:{RANDOM}@telegram?chats=1"),
+        ("MINIO_KMS", f"main:{RANDOM}"),
+        ("BASIC_AUTH_USERS", "ada:Wm7Yd2Pf5Gz0"),
+        ("LOGINS", "ada:$2y$05$abcdefghijklmnopqrstuvwxyz"),
+        ("WALLET_MNEMONIC", "one two three four five six"),
+        ("ADMIN_PIN", "482913"),
+    ],
+)
+def test_a_secret_value_moves_whatever_its_name(name: str, value: str) -> None:
+    result = converted({"web": {"environment": {name: value}}})
+    assert (value in result.text, variables(result, "web")) == (False, {name: value})
+
+
+def test_what_is_no_secret_stays_and_the_doubtful_is_named() -> None:
+    doubtful = {"CLIENT_ID": RANDOM, "VAPID_PUBLIC_KEY": RANDOM, "PARTITION_KEY": "customer"}
+    env = {"CLASS": "org.example.S3ObjectStoreV2Provider", "OPTS": "-XX:MaxRAMPercentage=75", "TOKEN_TTL": "3600"}
+    result = converted({"web": {"environment": doubtful | env}})
+    assert result["web"]["env"] == doubtful | env
+    assert f"web: {', '.join(doubtful)}: not taken for secret" in result.said("changed")
+
+
+def test_a_random_password_in_an_address_is_still_the_databases() -> None:
+    services = {"db": {"environment": {"PASSWORD": RANDOM}}, "web": {"environment": {"URL": f"db://a:{RANDOM}@db/a"}}}
+    assert list(converted(services).conversion.secrets) == ["db.PASSWORD"]
+
+
+def test_the_images_own_entry_point_takes_a_secret_argument_on_a_docker_host() -> None:
+    images = {"example/app:1": ImageFacts(entrypoint=("/start",))}
+    result = converted({"web": {"command": ["--password", PASSWORD]}}, images=images, docker=True)
+    assert result["web"]["entrypoint"][2] == 'exec /start --password "$SECRET_1"'

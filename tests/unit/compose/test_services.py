@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from core.model.images.facts import ImageFacts
 from core.support.errors import Refusal
 from tests.unit.compose.converting import Spec, bind, converted, needs, port, write
 
@@ -64,6 +65,11 @@ def test_a_probe_has_as_long_to_pass_as_the_health_check() -> None:
         ({"read_only": True}, "less strict", "read_only"),
         ({"security_opt": ["no-new-privileges:true"]}, "less strict", "no-new-privileges"),
         ({"labels": {"traefik.http.routers.a.rule": "Host(`a`)"}}, "to do", "logins"),
+        ({"ulimits": {"memlock": -1, "nofile": 65536}}, "left out", "`ulimits.memlock`"),
+        ({"ulimits": {"nofile": {"soft": 2**21, "hard": 2**21}}}, "left out", "`ulimits.nofile`"),
+        ({"ulimits": {"nofile": {"soft": 262144, "hard": 262144}}}, "changed", "`ulimits.nofile` is higher"),
+        ({"ulimits": {"nproc": 100}}, "less strict", "`ulimits.nproc`"),
+        ({"environment": {"RESOLVER": "127.0.0.11"}}, "left out", "Docker's resolver"),
         ({"logging": {"driver": "none"}}, "changed", "logging"),
     ],
 )
@@ -210,3 +216,42 @@ def test_a_new_name_is_of_weight_if_a_client_is_told_of_none() -> None:
     assert "my_db: its name, which the image of web may have" in converted(services).said("left out")
     services["web"]["environment"] = {"DB_HOST": "my_db"}
     assert not converted(services).said("left out")
+
+
+def test_dockers_resolver_is_missing_only_in_a_pod(tmp_path: Path) -> None:
+    services = {"front": {"volumes": [bind(tmp_path / "site.conf", "/etc/site.conf", read_only=True)]}}
+    write(tmp_path, {"site.conf": "server {\n  resolver 127.0.0.11 valid=5s;\n}"})
+    assert "front: Docker's resolver" in converted(services, tmp_path).said("left out")
+    assert not converted(services, tmp_path, docker=True).said("left out")
+    write(tmp_path, {"site.conf": "# resolver 127.0.0.11;\nresolver 127.0.0.111;"})
+    assert not converted(services, tmp_path).said("left out")
+
+
+def test_siblings_reach_the_ports_that_the_image_declares() -> None:
+    services: dict[str, Spec] = {"web": {"depends_on": needs("api")}, "api": {"image": "api:1"}}
+    result = converted(services, images={"api:1": ImageFacts(ports=("6060/tcp", "53/udp"))})
+    assert result["api"]["ports"] == [{"port": 53, "check": False, "protocol": "UDP"}, {"port": 6060, "check": False}]
+    assert not result.said("left out")
+
+
+@pytest.mark.parametrize(
+    ("is_published", "policy", "field"), [(True, None, "image"), (False, None, "build"), (True, "build", "build")]
+)
+def test_an_image_is_built_only_if_it_is_not_pulled(
+    tmp_path: Path, is_published: bool, policy: str | None, field: str
+) -> None:
+    write(tmp_path, {"Dockerfile": "FROM scratch"})
+    services: dict[str, Spec] = {"web": {"image": "shop:4", "build": {"context": str(tmp_path)}, "pull_policy": policy}}
+    result = converted(
+        services | {"worker": {"image": "shop:4"}}, tmp_path, images={"shop:4": ImageFacts()} if is_published else {}
+    )
+    assert [each.keys() & {"image", "build"} for each in result.conversion.applications] == [{field}] * 2
+    assert ("shop:4" in result.said("changed").split("worker: ")[0]) == (not policy)
+
+
+def test_a_domain_beside_a_proxy_with_https_is_of_weight() -> None:
+    services: dict[str, Spec] = {"front": {"ports": [port(80, "80"), port(443, "443")]}, "blog": {"expose": ["2368"]}}
+    before = converted(services, domain="blog.example.org", web=("front", 80))
+    assert before.said("left out").startswith("front: its own HTTPS")
+    behind = converted(services, domain="blog.example.org", web=("blog", 2368))
+    assert (behind.said("left out"), "front: the domain leads past it" in behind.said("less strict")) == ("", True)

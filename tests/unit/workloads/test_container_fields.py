@@ -210,3 +210,9 @@ def test_what_cannot_work_is_refused_with_the_cause(declared: str, message: str)
 def test_docker_takes_a_users_name_and_both_take_root() -> None:
     (pod,) = parse(text({"user": "root"}, {"user": "www-data:adm"})).pods()
     assert "  user 0\n" in summarise_object(workload_manifest(pod, {"site": {}})) + "\n"
+
+
+def test_a_viewer_sees_no_random_key_whatever_the_name_of_its_variable() -> None:
+    env = {"ENCRYPTION_PRIMARY_KEY": "Qm4tX9vLc2Hs7Pe1Zr8Wd5Ky0Ba3Nf6J", "TABLE_PRIMARY_KEY": "customer"}
+    shown = dump(without_secrets(parse(text({"env": env}))))
+    assert [value in shown for value in env.values()] == [False, True]
