@@ -24,7 +24,7 @@ from core.model.ports.connections import ApplicationHost, Unit, application_host
 from core.store.documents import parse_stored
 from core.store.store import Store
 from core.support.errors import Refusal
-from core.workloads.versions.records import Target, Version, VersionRecord
+from core.workloads.versions.records import Target, Version, VersionRecord, same_images
 
 _INSTALLING = ("deploy", "restore")
 """The runs that bring all applications to their document."""
@@ -39,6 +39,8 @@ def rolled_back(store: Store, deployed: Environment, place: str, action: str) ->
     histories = [_History(record, deployed, action == ROLLBACK) for record in _records(store, deployed, place)]
     if not (targets := _unfinished(histories) or _changed_last(histories)):
         fix = f"`gondolier rollback {deployed.name}/{place} --list` shows those that are recorded"
+        if any(current and current.previous for current in (history.record.current for history in histories)):
+            fix = "the recorded ones differ only in secrets or addresses, which a roll-back reads anew"
         raise Refusal("there is no earlier version", where=place, fix=fix)
     document = _with_targets(store, deployed, targets)
     for unit, path in sharing_changes(deployed, document).items():
@@ -149,10 +151,15 @@ class _History:
 
     def _target(self, version: Version) -> Target:
         copy, current = self.record.kept_copy, self.record.current
+        jobs = self._version_jobs() if current and not same_images(current.images, version.images) else ()
         if not (self.with_data and copy and current and copy.is_of(version.images)):
-            return Target(version, takes_data=False)
+            return Target(version, False, jobs)
         is_offered = version == current and copy.offered_with == current.number
-        return Target(version, takes_data=is_offered or not copy.is_of(current.images))
+        return Target(version, is_offered or not copy.is_of(current.images), jobs)
+
+    def _version_jobs(self) -> tuple[str, ...]:
+        applications = applications_of(self.deployed, self.record.unit)
+        return tuple(job.name for application in applications for job in application.jobs if job.before_version)
 
     def _is_in_force(self) -> bool:
         """Whether a run has succeeded with what the document declares now, since the current version came."""
@@ -175,8 +182,8 @@ def as_running(store: Store, deployed: Environment, place: str) -> Environment:
 
 
 def refuse_unfinished(store: Store, deployed: Environment, place: str) -> None:
-    """Raises `Refusal` while a version is on trial there, or a rollback is half done: more of it must not start."""
-    if any(record.trial or record.returns_to for record in _records(store, deployed, place)):
+    """Raises `Refusal` while a version is on trial there: more of it must not start."""
+    if any(record.trial for record in _records(store, deployed, place)):
         fix = f"first `gondolier deploy {deployed.name}`, or `gondolier rollback {deployed.name}/{place}`"
         raise Refusal("its last change of version is not finished", where=place, fix=fix)
 

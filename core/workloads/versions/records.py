@@ -78,10 +78,11 @@ class Trial(msgspec.Struct, frozen=True):
 
 
 class Target(msgspec.Struct, frozen=True):
-    """The version that a roll-back leads to, and whether it takes the kept copy."""
+    """The version that a roll-back leads to, whether it takes the kept copy, and the `jobs` that have run since."""
 
     version: Version
     takes_data: bool
+    jobs: tuple[str, ...] = ()
 
 
 class VersionRecord:

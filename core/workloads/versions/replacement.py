@@ -65,7 +65,11 @@ class Replacement:
         return changes
 
     async def warnings(self, desired: Installed | None) -> list[str]:
-        return await self.data.warnings() if await self._gets_new_image(desired) else []
+        lasting = [
+            f"job {job} is not undone: what it has changed in other applications, such as a database's schema, stays"
+            for job in (self.target.jobs if self.target else ())
+        ]
+        return [*lasting, *(await self.data.warnings() if await self._gets_new_image(desired) else ())]
 
     async def losses(self) -> Sequence[Loss]:
         """What an interrupted roll-back loses was accepted, unless the application runs and may have written more."""

@@ -129,6 +129,7 @@ async def test_a_roll_back_runs_no_job(lab: Applications) -> None:
     for tag in ("8", "9"):
         await lab.deployed_as(shop(tag, jobs=[migration("echo done")]))
     for component in LOSSES:
-        assert "migrate" not in await run(lab, "rollback", f"lab/{component}", "--yes", "--keep-data")
+        output = await run(lab, "rollback", f"lab/{component}", "--yes", "--keep-data")
+        assert "job migrate is not undone" in output and "job migrate of" not in output
     assert await state(lab) == [("8", "seven")] * 2
     assert await lab.plan() == []
