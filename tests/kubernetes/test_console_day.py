@@ -51,7 +51,8 @@ def manifests(folder: Path, namespace: str, *objects: Object) -> str:
 
 def running_image(lab: Lab, kubeconfig: Path) -> str:
     lab.kubectl(kubeconfig, "rollout", "status", "deployment/web")
-    return lab.kubectl(kubeconfig, "get", "deployment/web", "-o", "jsonpath={.spec.template.spec.containers[0].image}")
+    image = lab.kubectl(kubeconfig, "get", "deployment/web", "-o", "jsonpath={.spec.template.spec.containers[0].image}")
+    return image.partition("@")[0]
 
 
 async def test_variables_are_what_the_kubelet_gives(deployed: Lab, kubeconfig: Path, tmp_path: Path) -> None:

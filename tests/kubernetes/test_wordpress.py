@@ -99,7 +99,8 @@ class Site:
         pods = json.loads(self.lab.kubectl(file, "get", "pods", "-o", "json"))["items"]
         running = (pod for pod in pods if not pod["metadata"].get("deletionTimestamp"))
         return {
-            pod["metadata"]["labels"]["id"]: pod["spec"]["containers"][0]["image"].rpartition(":")[2] for pod in running
+            pod["metadata"]["labels"]["id"]: pod["spec"]["containers"][0]["image"].partition("@")[0].rpartition(":")[2]
+            for pod in running
         }
 
 
