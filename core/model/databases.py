@@ -161,8 +161,9 @@ def _data_in_directory(engine: Engine, application: Application) -> str:
 
 def _data_of_program(engine: Engine, application: Application) -> str:
     """The same image also runs clients, such as a loop of dumps; those have another command."""
-    first = next(iter((*application.entrypoint, *application.command)), "-").rpartition("/")[2]
-    if program_of(application.image) not in engine.programs or not (first.startswith("-") or first in _SERVERS):
+    first = next(iter((*application.entrypoint, *application.command)), "-")
+    runs_server = first.startswith("-") or first.rpartition("/")[2] in _SERVERS
+    if program_of(application.image) not in engine.programs or not runs_server:
         return ""
     written = written_data(application)
     around = (data for path, data in written.items() if is_within(engine.directory, path))

@@ -35,8 +35,6 @@ class Ownership:
     is_known: Callable[[str], bool]
     remove_workloads: Callable[[str, str, Report], Awaitable[None]]
     taken: frozenset[str] = frozenset()
-    adopt: Callable[[str, str, Report], Awaitable[None]] | None = None
-    """Saves what only the workloads of a previous environment know, before a take-over removes them."""
 
     def owner(self, component: str, machine: str, facts: HostFacts) -> str:
         """A description of the machine's owner; empty if it is ours or has no owner."""
@@ -73,8 +71,7 @@ class Ownership:
         if (owner := self.owner(component, machine, facts)) and not is_same_machine(own_mark, facts):
             report(f"taking over {machine} from {owner}: its workloads are removed", "warning")
             previous = read_mark(observed)
-            for work in filter(None, (self.adopt, self.remove_workloads)):
-                await work((previous and previous.environment) or own_mark.environment, machine, report)
+            await self.remove_workloads((previous and previous.environment) or own_mark.environment, machine, report)
             observed = b""
         if read_mark(observed) != desired:
             await change_mark(connection, observed, desired.text)

@@ -79,6 +79,10 @@ class Vault:
         write_private(self._file(component, application, variable), text.encode())
         return self.mark_secret(text)
 
+    def adopt(self, component: str, application: str, variable: str, text: str) -> None:
+        """Store a credential that another home has generated."""
+        write_private(self._file(component, application, variable), text.encode())
+
     def find_for_claim(self, scope: str, claim: str, variable: str) -> MarkedSecret | None:
         """The credential that belongs to the data in a claim of a cluster or Docker host, if one is stored."""
         return self.find(f"{_CLAIMS}/{scope}", claim, variable)

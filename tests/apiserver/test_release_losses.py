@@ -80,7 +80,7 @@ async def test_a_namespace_that_is_a_hook_is_lost_with_what_others_have_in_it(op
     assert f"run hook Namespace {name}" in await operator.plan()
 
 
-async def test_a_generated_password_that_changes_is_a_warning_and_one_that_goes_a_loss(operator: Administrator) -> None:
+async def test_a_generated_password_that_changes_or_goes_is_a_loss(operator: Administrator) -> None:
     write_files(operator.folder, {"shop/templates/login.yaml": RANDOM})
     ledger, login = claim("ledger", KEEP), f"{operator.namespace}/secret/login"
     await operator.deploy(having(random=True))
@@ -91,9 +91,8 @@ async def test_a_generated_password_that_changes_is_a_warning_and_one_that_goes_
     changed = having(ledger, random=True, greeting="Ahoy")
     warning = f"login replaces its generated password, while claim {operator.namespace}/ledger stays with the data"
     assert warning in await operator.plan(changed)
-    assert await operator.losses(changed) == []
-    await operator.deploy(changed)
-    assert any(warning in text for text in operator.lab.report.texts)
+    assert await operator.losses(changed) == [login]
+    assert warning in await operator.failure(changed)
     assert await operator.losses(having(ledger)) == [login]
     assert await operator.losses() == [login, f"{operator.namespace}/secret/shop"]
 

@@ -6,7 +6,6 @@ import socket
 from functools import partial
 
 from core.cluster.spec.key_rotation import FIRST_AUTHORITY
-from core.environment.access.adoption import Adoption
 from core.environment.access.cleanup import clean_up_machine
 from core.machines.ssh.connections import Connections
 from core.providers.marks import Mark, fingerprint
@@ -26,8 +25,7 @@ def ownership_of(store: Store, environment: str, connections: Connections, taken
         record = store.machines.get(environment, machine)
         return record is not None and record.address is not None
 
-    clean_up, adopt = partial(clean_up_machine, connections), Adoption(store, environment, connections)
-    return Ownership(partial(_mark, store, environment), is_recorded, clean_up, taken, adopt)
+    return Ownership(partial(_mark, store, environment), is_recorded, partial(clean_up_machine, connections), taken)
 
 
 def _mark(store: Store, environment: str, component: str, machine: str) -> Mark:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property, partial
 from itertools import islice
@@ -45,19 +45,30 @@ def with_passwords(context: EnvironmentContext, steps: Sequence[Step]) -> list[S
 class Passwords:
     """The steps for all databases, or for those with which one of these `units` has to do."""
 
-    def __init__(self, context: EnvironmentContext, units: Iterable[Unit] | None = None) -> None:
+    def __init__(self, context: EnvironmentContext, units: Collection[Unit] | None = None) -> None:
         self._context, self._sources = context, value_sources(context)
         self._everybody = declared_applications(self._sources)
         # A blind plan must not tell its author whether a guess is the password, or is part of a secret.
         servers = () if surroundings().is_blind else declared_servers(self._sources)
         groups = [(server, server.clients(self._everybody)) for server in servers if server.is_readable]
-        wanted = None if units is None else set(units)
-        self.groups = [group for group in groups if wanted is None or wanted & {each.unit for each in group[1]}]
+        self._replaced = self._rolled_back()
+        self.groups = [group for group in groups if units is None or self._concerns(*group, units=set(units))]
+
+    def _concerns(self, server: Server, clients: Sequence[Declared], *, units: set[Unit]) -> bool:
+        return any(each.unit in units for each in (*clients, *server.clients(self._replaced)))
+
+    def _rolled_back(self) -> list[Declared]:
+        """The applications that a roll-back replaces, as they were last deployed."""
+        documents = islice(self._sources.previous_documents(()), 1) if self._context.rolling_back else ()
+        deployed = (
+            each for old in documents for each in declared_applications(replace(self._sources, declaration=old))
+        )
+        return [each for each in deployed if each.unit in self._context.rolling_back]
 
     def guards(self) -> Iterator[Step]:
         for scope in sorted(self._scopes_with_data() & self._runtimes.keys()):
             servers, runtime = [each for each, _ in self.groups if scope_id(each.host) == scope], self._runtimes[scope]
-            guard = Guard(runtime, scope, servers, self._everybody, self._copy_times())
+            guard = Guard(runtime, scope, servers, self._everybody, self._copy_times(), self._replaced)
             title = "check the data and passwords of applications"
             step = component_step(runtime.name, Phase.DATA_GUARD, title, guard.probe, guard.apply)
             yield replace(step, losses=guard.losses)

@@ -18,7 +18,7 @@ TEXT = "text"
 
 
 class SecretValue(SecretReference):
-    """A secret of the operator; it is passed to the container as a secret and stored nowhere else."""
+    """A secret of the operator; it is passed to the container as a secret, and is in no document or plan."""
 
     kind: Literal["secret"] = Field("secret", description="secret")
 

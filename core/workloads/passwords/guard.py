@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import product
 
 from core.engine.consent import LEFT_BEHIND, PASSWORD
 from core.engine.step import Change, Loss, Report
@@ -11,9 +13,9 @@ from core.model.databases import Login, database_of, program_of
 from core.model.ports.connections import Unit, scope_id
 from core.model.schema.env_values import GeneratedValue
 from core.store.vault import MarkedSecret
-from core.workloads.passwords.declared import Declared, Server, holding
+from core.workloads.passwords.declared import Declared, Server, declared_servers, holding
 from core.workloads.passwords.runtime import Installed, Runtime, given_logins
-from core.workloads.variables import NOT_GENERATED, is_file
+from core.workloads.variables import NOT_GENERATED, Value, is_file
 from core.workloads.versions.data import moment
 
 
@@ -22,6 +24,7 @@ class Guard:
     """Probe and apply for the `servers` of one scope; `everybody` are all applications of the document.
 
     `copy_times` has the time of the data that a roll-back brings back, by unit; it is None in a deployment.
+    `deployed` are the applications that a roll-back replaces.
     """
 
     runtime: Runtime
@@ -29,18 +32,27 @@ class Guard:
     servers: Sequence[Server]
     everybody: Sequence[Declared]
     copy_times: Mapping[Unit, float] | None = None
+    deployed: Sequence[Declared] = ()
     _losses: list[Loss] = field(default_factory=list)
+    _adopted: set[tuple[str, str]] = field(default_factory=set)
     _is_accepted: bool = False
 
     async def probe(self) -> Sequence[Change]:
+        adoptable = await self._adoptable()
+        self._adopted = {(declared.title, name) for declared, name, _ in adoptable}
         self._losses = [] if self._is_accepted or not self.runtime.exists() else await self._find_losses()
         notes = [Change("update", f"record of the passwords of {server.title}") for server in self._unrecorded()]
+        for declared, name, _ in adoptable:
+            notes.append(Change("create", f"{name} of {declared.title}", after="as its data's present user has it"))
         return [*(Change("run", f"check of {loss.name}") for loss in self._losses), *notes]
 
     async def losses(self) -> Sequence[Loss]:
         return self._losses
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
+        for declared, name, text in await self._adoptable():
+            declared.sources.vault.adopt(declared.host.name, declared.application.name, name, text)
+            report(f"{declared.title} keeps the {name} of its data")
         for server in self._unrecorded():
             server.record.settle(server.logins(generate=True))
         self._is_accepted = True
@@ -51,6 +63,7 @@ class Guard:
     async def _find_losses(self) -> list[Loss]:
         losses = [loss for server in self.servers for loss in await self._of_server(server)]
         if self.copy_times is not None:
+            losses += [loss for server in self.servers for loss in self._of_earlier_clients(server, self.deployed)]
             return [*losses, *(loss for server in self.servers for loss in self._of_copy(server, self.copy_times))]
         installed = await self.runtime.installed()
         return [*losses, *await self._left_behind(installed), *await self._inherited(installed)]
@@ -61,6 +74,7 @@ class Guard:
             return []
         shell = await self.runtime.shell(server)
         present = await given_logins(server, shell) if shell else []
+        present = [login for login in present if (server.title, login.variable) not in self._adopted]
         return [*self._unchangeable(server, present), *self._forgotten(server, present)]
 
     def _unchangeable(self, server: Server, present: Sequence[Login]) -> Iterator[Loss]:
@@ -78,9 +92,7 @@ class Guard:
 
     def _forgotten(self, server: Server, present: Sequence[Login]) -> Iterator[Loss]:
         """Secrets of the document that still have a password that is about to end."""
-        servers = (Server(each.sources, each.host, each.application, database) for each in self.everybody
-                   if (database := database_of(each.application)))  # fmt: skip
-        staying = {login.password for each in servers for login in each.logins()}
+        staying = {login.password for each in declared_servers(server.sources) for login in each.logins()}
         for login in (login for login in present if login.password not in staying):
             if holders := ", ".join(self._holders(login.password)):
                 text = f"{PASSWORD} that {server.title} has now ends, but is still in {holders}: change it there too"
@@ -88,8 +100,16 @@ class Guard:
 
     def _holders(self, password: str) -> Iterator[str]:
         for client in self.everybody:
-            secrets = {name: value for name, value in client.values().items() if isinstance(value, MarkedSecret)}
-            yield from (f"{name} of {client.title}" for name in holding(secrets, [password]))
+            yield from (f"{name} of {client.title}" for name in holding(_credentials(client), [password]))
+
+    def _of_earlier_clients(self, server: Server, deployed: Sequence[Declared]) -> Iterator[Loss]:
+        """An earlier version may have the password as a text, or from another file, where the present one has it."""
+        for login, present in product(server.logins(), deployed):
+            earlier = next((_credentials(each) for each in self.everybody if each.title == present.title), {})
+            names = earlier.keys() & holding(_credentials(present), [login.password])
+            if lacking := ", ".join(sorted(names.difference(holding(earlier, [login.password])))):
+                text = f"{PASSWORD} of {server.title} is not in {lacking} of the earlier version of {present.title}"
+                yield self.runtime.loss(server.database.data, login.variable, text)
 
     def _of_copy(self, server: Server, times: Mapping[Unit, float]) -> Iterator[Loss]:
         settled, engine = server.record.settled, server.database.engine
@@ -129,19 +149,42 @@ class Guard:
         losses, used = [], {claim for each in installed for claim in each.claims}
         for each in self._nearby():
             database, claims = database_of(each.application), sorted(each.application.writable_claims - used)
-            if not claims or (database and database.engine.dialect):
-                continue
-            values = each.values()
-            generated = (name for name, value in each.application.env.items() if isinstance(value, GeneratedValue))
-            if new := ", ".join(name for name in generated if values.get(name) is NOT_GENERATED):
+            if claims and not (database and database.engine.dialect) and (new := ", ".join(_ungenerated(each))):
                 text = f"{PASSWORD} of the data that {each.title} inherits is unknown here, and {new} is generated anew"
                 fix = "give the former one as a `secret`"
                 inherited = [claim for claim in claims if await self.runtime.has_inherited(claim)]
                 losses += [self.runtime.loss(claim, "password", f"{text}: {fix}") for claim in inherited]
         return losses
 
+    async def _adoptable(self) -> list[tuple[Declared, str, str]]:
+        """The generated variables that this home lacks, with the values that their data's present users have."""
+        lacking = [(each, names) for each in self._nearby() if (names := _ungenerated(each))]
+        installed, adoptable = await self.runtime.installed() if lacking and self.runtime.exists() else (), []
+        for declared, names in lacking:
+            users = [each for each in installed if each.claims & declared.application.writable_claims]
+            namesakes = [each for each in users if (each.unit, each.name) == (declared.unit, declared.application.name)]
+            values = await self.runtime.secrets((namesakes or users)[0]) if users else {}
+            adoptable += [(declared, name, values[name]) for name in names if values.get(name)]
+        return adoptable
+
     def _nearby(self) -> list[Declared]:
         return [each for each in self.everybody if scope_id(each.host) == self.scope]
+
+
+def _ungenerated(declared: Declared) -> list[str]:
+    """The generated variables of an application with claims that have no value yet."""
+    names = [name for name, value in declared.application.env.items() if isinstance(value, GeneratedValue)]
+    values = declared.values() if names and declared.application.writable_claims else {}
+    return [name for name in names if values.get(name) is NOT_GENERATED]
+
+
+def _credentials(client: Declared) -> dict[str, Value]:
+    """Its secrets, and the texts that look like a login; a weak password may also be the name of something."""
+    return {
+        name: value
+        for name, value in client.values().items()
+        if isinstance(value, MarkedSecret) or re.search("(?i)pass|pwd|url|uri|dsn", name)
+    }
 
 
 def _is_like(declared: Declared, former: Installed) -> bool:

@@ -24,7 +24,7 @@ from core.workloads.passwords.runtime import Runtime, given_logins
 ANSWER_SECONDS = 120.0
 """How long a server that counts as ready may take to answer its own client, as in a recovery."""
 
-_POLL_INTERVAL = 0.5
+_POLL_INTERVAL, _GLANCE_SECONDS = 0.5, 15.0
 
 
 class InDatabase:
@@ -33,6 +33,7 @@ class InDatabase:
     def __init__(self, runtime: Runtime, server: Server, *, ships: bool) -> None:
         self._runtime, self._server, self._record, self._ships = runtime, server, server.record, ships
         self._given_up: dict[Login, Answer] = {}
+        self._is_new = False
 
     async def probe(self) -> Sequence[Change]:
         if not (self._ships or await self._is_started()):
@@ -42,15 +43,24 @@ class InDatabase:
             return list(map(self._change, differing))
         if settled is None or settled.state == "unchecked" or self._server.is_changing:
             return [Change("run", f"test of the logins to {self._server.title}", after="one that fails is set anew")]
-        if settled.state == "waived" or (shell := await self._shell()) is None:
-            return []
-        client = client_of(self._server.database, shell)
-        return [self._change(login) for login in logins if await client.check(login) is Answer.DENIED]
+        return [] if settled.state == "waived" else list(map(self._change, await self._denied(logins)))
+
+    async def _denied(self, logins: Sequence[Login]) -> list[Login]:
+        """A container that cannot be asked denies nothing; the step of its readiness says what is wrong with it."""
+        with suppress(Transient, TimeoutError):
+            async with asyncio.timeout(_GLANCE_SECONDS):
+                if shell := await self._shell():
+                    client = client_of(self._server.database, shell)
+                    return [login for login in logins if await client.check(login) is Answer.DENIED]
+        return []
 
     def _change(self, login: Login) -> Change:
         return Change("update", f"password of user {login.user} in {self._server.title}", secret=True)
 
     async def losses(self) -> Sequence[Loss]:
+        if self._record.settled is None and not self._is_new and await self._given() == self._server.logins():
+            # An earlier release has installed it like this, so this run breaks nothing.
+            return []
         obstacles = self._given_up or await self._obstacles()
         return [self._loss(login, answer) for login, answer in obstacles.items() if self._is_loss(login, answer)]
 
@@ -124,8 +134,11 @@ class InDatabase:
         """
 
         async def apply(changes: Sequence[Change], report: Report) -> None:
-            before = await self._given()
-            self._remember([*self._server.logins(generate=True), *before])
+            before, declared = await self._given(), self._server.logins(generate=True)
+            self._is_new |= not before
+            self._remember([*declared, *before])
+            if self._record.settled is None and before and before != declared:
+                self._record.settle(before)
             self._record.doubt()
             try:
                 await self._while_following(step, changes, report)
@@ -159,10 +172,8 @@ class InDatabase:
             report(f"the logins to {self._server.title} could not be tested: {trouble}", "warning")
 
     async def _mend(self, logins: Sequence[Login], report: Report) -> None:
-        if shell := await self._shell():
-            client = client_of(self._server.database, shell)
-            for login in [login for login in logins if await client.check(login) is Answer.DENIED]:
-                await self._set(client, shell, login, report)
+        if denied := await self._denied(logins):
+            await self._attempt(denied, report)
 
     @property
     def _logs_in_to_be_ready(self) -> bool:
@@ -178,9 +189,10 @@ class InDatabase:
 
     async def _given(self) -> list[Login]:
         """None if the container cannot be asked, which must not hold back the version that may cure it."""
-        with suppress(Transient):
-            if shell := await self._shell():
-                return await given_logins(self._server, shell)
+        with suppress(Transient, TimeoutError):
+            async with asyncio.timeout(_GLANCE_SECONDS):
+                if shell := await self._shell():
+                    return await given_logins(self._server, shell)
         return []
 
     async def _shell(self) -> Shell | None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import base64
-from collections.abc import Awaitable, Callable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from core.engine.step import Loss, Report
@@ -62,6 +62,10 @@ class InPods:
         rows = await self.context.lists.rows(self.context.path(API_VERSIONS[kind], RESOURCES[kind]), dict, selector)
         return [row | {"kind": kind} for row in rows if not row["metadata"].get("ownerReferences")]
 
+    async def secrets(self, installed: Installed) -> Mapping[str, str]:
+        secret = await self._secret(pod := installed.unit[0], secret_name(pod, installed.name))
+        return {key: _decoded(text) for key, text in secret["data"].items()} if secret else {}
+
     async def claims(self) -> set[str]:
         rows = await self.context.lists.rows(self.context.path("v1", "persistentvolumeclaims"), AnyRow)
         return {row.metadata.name for row in rows}
@@ -88,7 +92,9 @@ class InPods:
         return Shell(row.status.pod_ip, run)
 
     async def outdated(self, client: Declared, passwords: Sequence[str]) -> list[str]:
-        if (secret := await self._secret(client, secret_name(client.host.name, client.application.name))) is None:
+        if (
+            secret := await self._secret(client.host.name, secret_name(client.host.name, client.application.name))
+        ) is None:
             return []
         values = {name: value for name, value in client.values().items() if isinstance(value, MarkedSecret)}
         live = {name: _decoded(secret["data"][_key(name)]) for name in values if _key(name) in secret["data"]}
@@ -104,7 +110,7 @@ class InPods:
         own, values = secret_name(pod.name, client.application.name), client.values()
         secrets = {_key(name): value for name in names if isinstance(value := values[name], MarkedSecret)}
         for name in filter(None, (plain_secret_name(pod, client.application), own)):
-            if secret := await self._secret(client, name):
+            if secret := await self._secret(pod.name, name):
                 data = {key: base64.b64encode(secrets[key].data).decode() for key in secrets.keys() & secret["data"]}
                 metadata = {"annotations": {_UNREAD: "true"}} if name == own else {}
                 await cluster.patch(self.context.path("v1", "secrets", name), {"metadata": metadata, "data": data})
@@ -128,9 +134,9 @@ class InPods:
         path, labels = self.context.path("v1", "pods"), self.context.tenant.selector(declared.host.name)
         return active_pods(await (await self.context.cluster()).list(path, PodRow, labels=labels))
 
-    async def _secret(self, client: Declared, name: str) -> Object | None:
+    async def _secret(self, pod: str, name: str) -> Object | None:
         secret = await (await self.context.cluster()).get(self.context.path("v1", "secrets", name))
-        is_ours = secret and self.context.tenant.owned_by(client.host.name)(labels_of(secret))
+        is_ours = secret and self.context.tenant.owned_by(pod)(labels_of(secret))
         return secret if secret and is_ours and secret.get("data") else None
 
 

@@ -18,7 +18,7 @@ from core.kube.streams.exec import ExecResult
 from core.store.vault import MarkedSecret
 from core.support.errors import Transient, Trouble, Unreachable
 from core.workloads.docker import labels
-from core.workloads.docker.configuration import container_name
+from core.workloads.docker.configuration import archive, container_name
 from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.engine import Container, Engine
 from core.workloads.docker.replacing import Containers
@@ -62,18 +62,23 @@ class OnHost:
         details = await engine.find_container(container.name) if container.volumes else None
         name, image = container.labels.get(labels.APPLICATION, ""), container.image
         is_stopped = container.state in ("created", "exited")
-        claims = written_volumes(details) if details else frozenset()
+        claims = _written_volumes(details) if details else frozenset()
         return Installed((self.name, name), name, details["Config"]["Image"] if details else image, claims, is_stopped)
+
+    async def secrets(self, installed: Installed) -> Mapping[str, str]:
+        async with self.context.engine() as engine:
+            details = await engine.find_container(container_name(installed.name))
+            return await _values(engine, details, ()) if details else {}
 
     async def claims(self) -> set[str]:
         async with self.context.engine() as engine:
             return set(await engine.volume_names())
 
     async def has_inherited(self, claim: str) -> bool:
-        """One of this host whose credentials the home lacks can only be from before a take-over."""
+        """A volume that the user has made, or another program, is the user's business."""
         async with self.context.engine() as engine:
             volume = await engine.volume(claim)
-        return volume is not None and self.context.owner.owns(volume.get("Labels"))
+        return volume is not None and labels.HOST in (volume.get("Labels") or {})
 
     async def shell(self, declared: Declared) -> Shell | None:
         async with self.context.engine() as engine:
@@ -98,7 +103,7 @@ class OnHost:
             container = await self._container(engine, client)
             if not (details := container and await engine.find_container(container.name)):
                 return []
-            live = await given_values(engine, details, holding(secrets, passwords))
+            live = await _values(engine, details, holding(secrets, passwords))
         held = ((name, each) for each in passwords for name in holding(secrets, [each]))
         return sorted({name for name, password in held if not holds(live.get(name, password), password)})
 
@@ -113,6 +118,7 @@ class OnHost:
             await containers.stop(lambda text, level="info": None)
             twin = await engine.create(name, _twin(details, secrets))
             await engine.put_files(twin, name, files)
+            await engine.put_files(twin, name, archive(client.application.model_copy(update={"files": {}}), {}))
             if details["State"]["Running"]:
                 await engine.start(twin, name)
         problem = await containers.wait_for_previous() if details["State"]["Running"] else ""
@@ -132,13 +138,13 @@ class OnHost:
         return next((each for each in containers if self.context.owns(each.labels, declared.application.name)), None)
 
 
-def written_volumes(details: Details) -> frozenset[str]:
+def _written_volumes(details: Details) -> frozenset[str]:
     """The named volumes that a container may write to."""
     names = (mount.get("Name") for mount in details.get("Mounts") or () if mount.get("RW"))
     return frozenset(name for name in names if name and not _ANONYMOUS.fullmatch(name))
 
 
-async def given_values(engine: Engine, details: Details, names: Iterable[str]) -> dict[str, str]:
+async def _values(engine: Engine, details: Details, names: Iterable[str]) -> dict[str, str]:
     """A container's variables, and those of its files that are among the `names`."""
     values = {name: value for name, _, value in (entry.partition("=") for entry in details["Config"].get("Env") or ())}
     for path in filter(is_file, names):
@@ -166,12 +172,12 @@ def _twin(details: Details, secrets: Mapping[str, MarkedSecret]) -> dict[str, An
 async def _files(engine: Engine, container: str, paths: Iterable[str], secrets: Mapping[str, MarkedSecret]) -> bytes:
     """An archive with those of the files that a container has, some of them with new content."""
     packed = io.BytesIO()
-    with tarfile.open(fileobj=packed, mode="w") as archive:
+    with tarfile.open(fileobj=packed, mode="w") as tar:
         for path in sorted(paths):
             if file := await _file(engine, container, path):
                 entry, content = file[0], secrets[path].data if path in secrets else file[1]
                 entry.name, entry.size = path.lstrip("/"), len(content)
-                archive.addfile(entry, io.BytesIO(content))
+                tar.addfile(entry, io.BytesIO(content))
     return packed.getvalue()
 
 
@@ -181,13 +187,13 @@ async def _file(engine: Engine, container: str, path: str) -> tuple[tarfile.TarI
     with engine.translated_errors(f"reading {path} in a container"):
         try:
             handle: Any = engine.docker.containers.container(container)
-            archive: tarfile.TarFile = await handle.get_archive(path)
+            tar: tarfile.TarFile = await handle.get_archive(path)
         except DockerError as error:
             if error.status == 404:
                 return None
             raise
-    entry = archive.getmember(posixpath.basename(path))
-    content = archive.extractfile(entry) if entry.isfile() else None
+    entry = tar.getmember(posixpath.basename(path))
+    content = tar.extractfile(entry) if entry.isfile() else None
     return (entry, content.read()) if content else None
 
 

@@ -13,7 +13,7 @@ import msgspec
 from core.model.databases import Login
 from core.store.vault import Vault
 
-KEPT_PASSWORDS = 12
+KEPT_PASSWORDS = 24
 """So many of the last passwords are kept for a database that needs a former one to get a new one."""
 
 State = Literal["in force", "unchecked", "waived"]
@@ -66,7 +66,7 @@ class PasswordRecord:
 
     def remember(self, passwords: Iterable[str]) -> None:
         known = list(dict.fromkeys([*passwords, *self.known]))[:KEPT_PASSWORDS]
-        if set(known) != set(self.known):
+        if known != self.known:
             self.vault.write_note(self._known_note, msgspec.json.encode(known))
 
     def _write(self, settled: Settled) -> None:

@@ -38,6 +38,10 @@ class Runtime(Protocol):
 
     async def installed(self) -> Sequence[Installed]: ...
 
+    async def secrets(self, installed: Installed) -> Mapping[str, str]:
+        """At least the secret variables of an application, whether it runs or not."""
+        ...
+
     async def claims(self) -> set[str]:
         """The claims that exist."""
         ...

@@ -72,3 +72,13 @@ def test_a_restore_ends_the_offer_of_a_copy_with_another_generated_password(home
         shops[1].see(place, f"echo restored > {POSTGRES.directory}/f")
         run(home, "rollback", f"staging/{place}", "--yes")
         assert shops[1].see(place, state) == [*shops[0].see(place, "printenv PASSWORD"), "restored"]
+
+
+def test_a_roll_back_of_a_client_to_the_file_with_a_former_password(home: Path) -> None:
+    shop = deployed(home, POSTGRES)
+    shutil.copy(shop.secret("url"), former := home / "former.url")
+    shop.but(web={"env": {"URL": {"kind": "secret", "file": str(former)}}}).up()
+    shop.set_password(SECOND)
+    shop.up()
+    assert names(POSTGRES.variable)[0] in run(home, "rollback", "lab/web", "--yes", code=4)
+    assert shop.logins() == [SECOND] * 2

@@ -20,6 +20,9 @@ from core.store.vault import MarkedSecret, SavedVault, Vault
 from core.support.errors import Refusal
 from core.workloads.passwords.declared import Declared, Server
 
+_LAST_PASSWORDS = 4
+"""Those of two accounts, before and after a change: the backup may have been written in the middle of one."""
+
 
 class VaultOfBackup(SavedVault):
     """Its secrets are the backup's copies of those that the document named."""
@@ -79,7 +82,7 @@ class RestoredPasswords:
         for server in self.servers:
             record = replace(server.record, vault=vault)
             if server.database.needs_former_password:
-                known = (password for each in self._former_servers for password in each.record.known[:2])
+                known = (password for each in self._former_servers for password in each.record.known[:_LAST_PASSWORDS])
                 record.remember([*(login.password for login in self._former_logins), *known])
             if server.database.engine.dialect:
                 record.doubt(even_if_waived=True)
