@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
 
 from core.environment.order.rule import AFTER, REQUIRES, Rule
 from core.environment.order.site import Site
@@ -11,15 +12,14 @@ from core.model.phases import Extent
 from core.model.phases import Phase as P
 
 
-def clients(site: Site) -> Iterator[tuple[str, str]]:
-    """Each database with each application that has one of its passwords."""
-    for server, group in Passwords(site.context).groups:
-        yield from ((place_of(server), place_of(client)) for client in group)
-
-
-def clients_of_changing(site: Site) -> Iterator[tuple[str, str]]:
-    for server, group in Passwords(site.context).groups:
-        yield from ((place_of(server), place_of(client)) for client in group if server.is_changing)
+def clients(site: Site, *, only_changing: bool = False) -> Iterator[tuple[str, str]]:
+    """Each database with each application that has one of its passwords; another database only has the same one."""
+    groups = Passwords(site.context).groups
+    servers = {server.title for server, _ in groups}
+    for server, group in groups:
+        if server.is_changing or not only_changing:
+            own = (each for each in group if each.title == server.title or each.title not in servers)
+            yield from ((place_of(server), place_of(client)) for client in own)
 
 
 # fmt: off
@@ -35,7 +35,7 @@ PASSWORD_RULES = (
     Rule(P.CLIENT_PASSWORDS, AFTER, P.DATABASE_PASSWORDS,
          "A client gets only passwords that its database has.", across=Extent.ENVIRONMENT, pairs=clients),
     Rule(_NEW_VERSION, REQUIRES, P.DATABASE_PASSWORDS, "While the database keeps its password, so do its clients.",
-         across=Extent.ENVIRONMENT, pairs=clients_of_changing, yields=True),
+         across=Extent.ENVIRONMENT, pairs=partial(clients, only_changing=True), yields=True),
     Rule(_NEW_VERSION, AFTER, P.DATABASE_PASSWORDS, "Data that has come back may have another password.",
          across=Extent.ENVIRONMENT, pairs=clients, yields=True),
     Rule(P.APPLICATION_READY, AFTER, P.CLIENT_PASSWORDS, "A client may have to log in to be ready.", yields=True),

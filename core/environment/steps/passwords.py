@@ -123,10 +123,17 @@ class Passwords:
         return scopes.union(*map(_scopes_with_claims, earlier))
 
     def _copy_times(self) -> dict[Unit, float] | None:
+        """When the run began that made each copy: it has recorded its new passwords before that."""
         context = self._context
         taking = (unit for unit, target in context.rolling_back.items() if target.takes_data)
         copies = {unit: VersionRecord(context.store, context.name, unit).kept_copy for unit in taking}
-        return {unit: copy.time for unit, copy in copies.items() if copy} if context.rolling_back else None
+        starts = [run.started for run in context.store.deployments.list(context.name)] if copies else []
+        times = {
+            unit: max((start for start in starts if start <= copy.time), default=0.0)
+            for unit, copy in copies.items()
+            if copy
+        }
+        return times if context.rolling_back else None
 
     def _step(self, declared: Declared, phase: Phase, title: str, work: Reconciler) -> Step:
         component, is_alone = declared.host.name, bool(declared.unit[1]) or len(declared.host.applications) == 1

@@ -114,7 +114,7 @@ class Guard:
     def _of_copy(self, server: Server, times: Mapping[Unit, float]) -> Iterator[Loss]:
         settled, engine = server.record.settled, server.database.engine
         if settled and not engine.dialect and settled.changed > times.get(server.unit, settled.changed):
-            text = f"{PASSWORD} in the copy of {server.title} is that from before {moment(settled.changed)}"
+            text = f"{PASSWORD} in the copy of {server.title} may be that from before {moment(settled.changed)}"
             yield self.runtime.loss(server.database.data, "copy", f"{text}, and {engine.title} keeps it")
 
     async def _left_behind(self, installed: Sequence[Installed]) -> list[Loss]:
