@@ -24,7 +24,8 @@ def compose(as_json: bool, **options: Any) -> None:
     """Print a document for a Compose file, and name what it changes or leaves out.
 
     The document is for a simulated machine; `init --compose` writes one for yours. Passwords go into files beside your
-    settings. Later files override earlier ones. It needs `docker compose`, but no engine.
+    settings. Later files override earlier ones; a single compose.yaml gets its compose.override.yaml. It needs
+    `docker compose`, but no engine.
 
     \b
       gondolier compose compose.yaml > trial.yaml

@@ -97,7 +97,8 @@ def _ulimits(service: Service, target: Target) -> None:
         soft = int(limit.get("soft", 0) if isinstance(limit, dict) else limit)
         inherited, wanted = _LIMITS.get(name, 0), math.inf if soft < 0 else soft
         if name == "nofile" and target.docker and wanted > _FEWEST_FILES:
-            service.note("to do", f"`ulimits.nofile`: it gets the engine's, which is {_FEWEST_FILES} from Docker 29 on")
+            usual = f"it gets the engine's, which is {_FEWEST_FILES} from Docker 29 on"
+            service.note("to do", f"`ulimits.nofile`: {usual}; see whether `ulimit -n` shows enough in it")
         elif wanted > inherited:
             advice = "; turn off its locking of memory, such as `bootstrap.memory_lock`" if name == "memlock" else ""
             service.note("left out", f"`ulimits.{name}`, which a document cannot raise{advice}")

@@ -107,6 +107,8 @@ def _report_name(service: Service, aliases: Sequence[str], fixed: Sequence[str],
         return
     users = (other for other in services if service.key in other.spec.get("depends_on", ()))
     blind = [other.key for other in users if not any(mentions(other, name) for name in aliases)]
+    if service.is_database and not any(mentions(other, name) for other in services for name in aliases):
+        blind = blind or [other.key for other in services if not other.is_database]
     if blind and service.key in others and not fixed:
         service.note(
             "left out", f"its name, which the image of {', '.join(blind)} may have: write {service.name} there"

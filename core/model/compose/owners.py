@@ -59,8 +59,9 @@ def _has_shell(service: Service) -> bool:
 
 def file_rights(service: Service, path: str, file: LocalFile, target: Target) -> Data:
     """The `mode` and `owner` of a mounted file. One that others may not read stays so, and is its reader's."""
+    public = {"mode": "0755"} if file.mode & 0o100 else {}
     if not file.is_private:
-        return {"mode": "0755"} if file.mode & 0o100 else {}
+        return public
     reader = _user_id(service)
     if reader == 0 and service.is_database:
         reader = int(next(iter(_own_account(service).values()), 0))
@@ -68,10 +69,11 @@ def file_rights(service: Service, path: str, file: LocalFile, target: Target) ->
     if reader and reader != user and not (reader == group and mode & 0o040):
         user, group, mode = reader, 0, mode & 0o700
     if (user or group) and not (target.docker or _has_shell(service)):
-        if reader == 0:
-            return {"mode": f"{mode:04o}"}
-        service.note("less strict", f"all in the container may read {path}: an `owner` needs `sh` in the image")
-        return {"mode": "0755"} if file.mode & 0o100 else {}
+        if reader != 0:
+            service.note("less strict", f"all in the container may read {path}: an `owner` needs `sh` in the image")
+            return public
+        user = group = 0
+    service.note("changed", f"{path} stays private, with the mode {mode:04o}, and belongs to user {user}")
     return {"mode": f"{mode:04o}"} | ({"owner": f"{user}:{group}" if group else user} if user or group else {})
 
 

@@ -255,3 +255,9 @@ def test_a_domain_beside_a_proxy_with_https_is_of_weight() -> None:
     assert before.said("left out").startswith("front: its own HTTPS")
     behind = converted(services, domain="blog.example.org", web=("blog", 2368))
     assert (behind.said("left out"), "front: the domain leads past it" in behind.said("less strict")) == ("", True)
+
+
+def test_so_is_that_of_a_database_which_nobody_names() -> None:
+    assert "which the image of web may have" in converted({"my_db": {"image": "postgres:17"}, "web": {}}).said(
+        "left out"
+    )
