@@ -24,7 +24,7 @@ _PROTECTIONS = {
 _SYSTEMS = frozenset({"alpine", "busybox", "debian", "fedora", "node", "python", "ubuntu"})
 """Images whose own command reads a terminal, and ends without one."""
 
-_LIMITS = {"nofile": 2**20, "memlock": 2**16, "stack": 2**23, "msgqueue": 819200} | dict.fromkeys(
+_LIMITS = {"nofile": 2**20, "stack": 2**23, "msgqueue": 819200} | dict.fromkeys(
     ("as", "core", "cpu", "data", "fsize", "locks", "nproc", "rss", "rttime"), math.inf
 )
 """What containers inherit at least, from containerd's unit and from Linux (include/asm-generic/resource.h)."""
@@ -101,7 +101,7 @@ def _ulimits(service: Service, target: Target) -> None:
             service.note("to do", f"`ulimits.nofile`: {usual}; see whether `ulimit -n` shows enough in it")
         elif wanted > inherited:
             advice = "; turn off its locking of memory, such as `bootstrap.memory_lock`" if name == "memlock" else ""
-            service.note("left out", f"`ulimits.{name}`, which a document cannot raise{advice}")
+            service.note("left out", f"`ulimits.{name}`, which a document cannot set{advice}")
         elif wanted < inherited:
             is_guard = name in ("nproc", "core")
             service.note("less strict" if is_guard else "changed", f"`ulimits.{name}` is higher than the file asks")

@@ -85,9 +85,14 @@ def _by_names(service: Service, services: Sequence[Service], programs: Sequence[
         return False
     if any(mentions(other, service.name) for other in services if other is not service):
         return False
-    if is_stopped:
+    if is_stopped or _ends_with_tool(_command(service)):
         return True
     return False if _SERVING.search(service.key) or _ROLES.search(service.key) else None
+
+
+def _ends_with_tool(words: Sequence[str]) -> bool:
+    """Nobody copies or loads something after a server, but some wait or exit."""
+    return any(is_tool(last[0]) and last[0] not in ("sleep", "exit") for last in list(_commands(words))[-1:])
 
 
 def _command(service: Service) -> list[str]:
@@ -107,17 +112,20 @@ def _runs_as_its_image_does(service: Service) -> bool:
 
 
 def _commands(words: Sequence[str]) -> Iterator[Sequence[str]]:
-    """The simple commands that these words run, each with its program first."""
+    """The simple commands that these words run, each with its program first; not a tool behind `|` or `||`."""
     start = next((index for index, word in enumerate(words) if SHELL.fullmatch(word)), len(words))
     scripts = (script for flags, script in pairwise(words[start:]) if re.fullmatch(r"-[a-z]*c[a-z]*", flags))
     if (script := next(scripts, None)) is None:
         yield from [words] if words else []
         return
+    separator = ""
     for is_separator, group in groupby(_tokens(script), key=lambda token: bool(token) and not token.strip(_SEPARATORS)):
         command = list(group)
         while command and _BEFORE_PROGRAM.fullmatch(command[0]):
             del command[0]
-        if command and not is_separator and command[0] != "for":
+        if is_separator:
+            separator = command[0]
+        elif command and command[0] != "for" and not ("|" in separator and is_tool(command[0])):
             yield command
 
 
