@@ -82,8 +82,13 @@ def _explain(error: ErrorDetails, tree: Tree, model: type[BaseModel]) -> Explain
 def document_path(loc: tuple[int | str, ...], tree: Tree, *, missing: bool = False) -> Path:
     """Convert a pydantic location to a path in the document; for a `missing` field the last part is kept."""
     path: Path = ()
+    tagged = set[Path]()
     for index, part in enumerate(loc):
-        if (*path, part) in tree.positions or (missing and index == len(loc) - 1):
+        # The tag of a union comes first, and may also be the name of a field, as in `{kind: claim, claim: data}`.
+        kind = tree.positions.get((*path, "kind"))
+        if kind and kind.raw == part and path not in tagged:
+            tagged.add(path)
+        elif (*path, part) in tree.positions or (missing and index == len(loc) - 1):
             path = (*path, part)
     return path
 
