@@ -48,6 +48,18 @@ def _user_id(service: Service) -> int | None:
     return account_ids(numeric_user(service, service.fields.get("user") or service.facts.user or "root"))[0]
 
 
+def _claim_owner(service: Service) -> int | str:
+    """The image's `chown` knows the name of the image's own user."""
+    name = service.facts.user.partition(":")[0]
+    return (
+        user
+        if (user := _user_id(service)) is not None
+        else name
+        if re.fullmatch(r"[A-Za-z_][\w-]{0,31}", name, re.ASCII)
+        else 0
+    )
+
+
 def _has_shell(service: Service) -> bool:
     """In a pod, an `owner` is set by the image's own `sh` and `chown`, which a minimal image lacks."""
     words = (*service.words, *service.facts.entrypoint, *service.facts.command)
@@ -137,9 +149,9 @@ def _share(mounts: Sequence[Mount], target: Target) -> None:
 
 def _give_to_user(mounts: Sequence[Mount]) -> None:
     """Docker gives a new volume the owner that the image has at its path; a new claim is root's, and open to all."""
-    users = {_user_id(service) for service, _, _ in mounts} - {0}
+    users = {_claim_owner(service) for service, _, _ in mounts} - {0}
     for service, path, volume in mounts:
-        if not (user := _user_id(service)):
+        if not (user := _claim_owner(service)):
             continue
         if users == {user} and _has_shell(service):
             volume["owner"] = user

@@ -9,7 +9,7 @@ from pydantic import Field, PlainValidator
 
 from core.model.base import Boolean, Declared, Integer, NonEmpty, invalid_value
 from core.model.schema.container_port import ApplicationPort, PortNumber
-from core.model.schema.container_settings import DEFAULT_MODE, Capabilities, ContainerFile, FileValue, User
+from core.model.schema.container_settings import DEFAULT_MODE, Capabilities, ClaimOwner, ContainerFile, FileValue, User
 from core.model.schema.env_values import EnvValue
 from core.model.schema.image_reference import LOADABLE, Build, ImageReference, Loadable
 from core.model.schema.secret import SecretReference
@@ -67,7 +67,9 @@ class ClaimVolume(Declared):
     claim: DnsLabel = Field(description="the name of a persistent volume claim")
     read_only: Boolean = Field(False, description="true or false")
     size: Memory | None = Field(None, description="an amount of storage, such as 8Gi")
-    owner: Integer | None = Field(None, ge=0, le=2**31, description="a user id, such as 1000")
+    owner: ClaimOwner | None = Field(
+        None, description="a user id, such as 1000; in a pod also a name that the image has"
+    )
     storage_class: DnsName | None = Field(
         None, description="the name of a storage class; by default that of the cluster"
     )

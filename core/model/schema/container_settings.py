@@ -7,7 +7,7 @@ from typing import Annotated, Any, Self
 
 from pydantic import AfterValidator, BeforeValidator, Discriminator, Field, Tag, model_validator
 
-from core.model.base import Declared, invalid_value, suggestion
+from core.model.base import Declared, Integer, invalid_value, suggestion
 from core.model.schema.machine_settings import FileSecret
 from core.model.schema.secret import ALLOWED
 from core.model.schema.strings import Content, DocumentPath
@@ -21,6 +21,7 @@ MAX_FILE_BYTES = 2**20
 _MAX_ID = 2**31 - 1
 """Source: k8s.io/apimachinery, pkg/util/validation, `IsValidUserID`."""
 
+_NAME = r"[A-Za-z_][A-Za-z0-9_-]{0,31}"
 _ACCOUNT = r"[A-Za-z0-9_][A-Za-z0-9_.-]{0,31}"
 
 _CAPABILITIES = """ALL AUDIT_CONTROL AUDIT_READ AUDIT_WRITE BLOCK_SUSPEND BPF CHECKPOINT_RESTORE CHOWN DAC_OVERRIDE
@@ -62,6 +63,13 @@ Owner = Annotated[
     Field(pattern=r"^[0-9]{1,10}(:[0-9]{1,10})?$", description="USER or USER:GROUP as numbers, such as 999"),
     AfterValidator(_ids_in_range),
     BeforeValidator(_number_as_text, str | int),
+]
+
+
+ClaimOwner = Annotated[
+    Annotated[Integer, Field(ge=0, le=2**31), Tag("<id>")]
+    | Annotated[str, Field(pattern=rf"^{_NAME}$"), Tag("<name>")],
+    Discriminator(lambda value: "<name>" if isinstance(value, str) and not value.isdecimal() else "<id>"),
 ]
 
 

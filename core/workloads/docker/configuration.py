@@ -54,8 +54,10 @@ def container_configuration(
     """The request body that creates the application's container, labelled with the declaration's digest.
 
     Raises:
-        Refusal: an argument refers to a secret, which every user of the machine could read there.
+        Refusal: an argument refers to a secret, which every user of the machine could read there; or an
+            `owner` is a name.
     """
+    _check_owners(application)
     files, values = _file_marks(application, values), expand_variables(values)
     body: Configuration = {
         "Image": application.image,
@@ -80,6 +82,16 @@ def container_configuration(
         body["Labels"] = {labels.LIVENESS: liveness.model_dump_json()}
     container_labels = _labels(owner, application, placement, digest(body, values, files))
     return body | {"Labels": body.get("Labels", {}) | container_labels}
+
+
+def _check_owners(application: Application) -> None:
+    """The engine takes only numbers from an archive."""
+    for path, volume in application.volumes.items():
+        if isinstance(volume, ClaimVolume) and isinstance(volume.owner, str):
+            fix = "write its number; without `owner`, a new volume has the owner that the image has at that path"
+            raise Refusal(
+                f"the `owner` of {path} is a name, which Docker cannot look up", where=application.name, fix=fix
+            )
 
 
 def digest(body: Configuration, values: Mapping[str, Value], files: Mapping[str, object]) -> str:
@@ -141,7 +153,7 @@ def _writable_directories(application: Application) -> Iterator[tarfile.TarInfo]
         entry.type, entry.mode = tarfile.DIRTYPE, 0o777
         if isinstance(volume, TemporaryVolume):
             yield entry
-        elif isinstance(volume, ClaimVolume) and volume.owner is not None and not volume.read_only:
+        elif isinstance(volume, ClaimVolume) and isinstance(volume.owner, int) and not volume.read_only:
             entry.uid, entry.mode = volume.owner, 0o755
             yield entry
 

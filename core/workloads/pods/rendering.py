@@ -217,7 +217,7 @@ def _chown_containers(pod: KubernetesPod) -> list[Manifest]:
     return [_chown_container(application) for application in pod.applications if _owned_volumes(application)]
 
 
-def _owned_volumes(application: Application) -> dict[str, int]:
+def _owned_volumes(application: Application) -> dict[str, int | str]:
     volumes = sorted(application.volumes.items())
     return {
         path: volume.owner for path, volume in volumes if isinstance(volume, ClaimVolume) and volume.owner is not None

@@ -55,12 +55,13 @@ def test_a_database_on_a_volume_has_one_replica() -> None:
         ({"image": "postgres:17", "user": "postgres"}, None, 999),
         ({"image": "postgres:17"}, None, None),
         ({}, ImageFacts(user="1001:0", entrypoint=("/start.sh",)), 1001),
+        ({}, ImageFacts(user="keeper", command=("sh",)), "keeper"),
         ({"user": "0"}, ImageFacts(user="1001", entrypoint=("/start.sh",)), None),
         ({}, ImageFacts(user="65532", entrypoint=("/program",)), None),
     ],
 )
 def test_a_new_claim_is_its_users_if_the_image_has_a_shell(
-    spec: Spec, facts: ImageFacts | None, owner: int | None
+    spec: Spec, facts: ImageFacts | None, owner: int | str | None
 ) -> None:
     result = converted({"db": spec | {"volumes": [volume(DATA)]}}, images={"example/app:1": facts} if facts else {})
     assert result["db"]["volumes"][DATA].get("owner") == owner

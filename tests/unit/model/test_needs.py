@@ -53,7 +53,7 @@ HARMLESS = {
     "ConnectionValue": "application component protocol scheme",
     "ApplicationPort": "scope protocol host path redirect_from annotations",
     "HostPathVolume": "path",
-    "ClaimVolume": "claim size storage_class",
+    "ClaimVolume": "claim size storage_class owner",
     "Amounts": "cpu memory",
     "HttpProbe": "path",
     "CommandProbe": "command",

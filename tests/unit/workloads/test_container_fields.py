@@ -216,3 +216,15 @@ def test_a_viewer_sees_no_random_key_whatever_the_name_of_its_variable() -> None
     env = {"ENCRYPTION_PRIMARY_KEY": "Qm4tX9vLc2Hs7Pe1Zr8Wd5Ky0Ba3Nf6J", "TABLE_PRIMARY_KEY": "customer"}
     shown = dump(without_secrets(parse(text({"env": env}))))
     assert [value in shown for value in env.values()] == [False, True]
+
+
+def test_only_a_pod_looks_up_the_name_of_a_claims_owner() -> None:
+    fields = {"volumes": {"/data": {"kind": "claim", "claim": "data", "owner": "keeper"}}}
+    declared = parse(text(fields, fields))
+    (first,) = (workload_manifest(declared.pods()[0], {"site": {}}) or {})["spec"]["template"]["spec"]["initContainers"]
+    assert first["command"] == ["sh", "-c", "chown keeper /data"]
+    with pytest.raises(Refusal, match="`owner` of /data is a name"):
+        container_configuration(Owner("lab", "box"), declared.hosts()[0].applications[0], {}, Placement("", {}))
+    for owner in ("a; reboot", -1):
+        with pytest.raises(DocumentError, match="allowed: a user id"):
+            parse(text({"volumes": {"/data": fields["volumes"]["/data"] | {"owner": owner}}}))
