@@ -71,7 +71,13 @@ def _filler(service: Service, claims: Mapping[str, str], name: str) -> Service:
     paths = ", ".join(claims.values())
     service.note("changed", f"{name} copies the image's files in {paths} into empty claims, with its `sh` and `cp`")
     return Service(
-        name, {}, name, fields=fields | {"volumes": volumes, "jobs": [job]}, build=service.build, facts=service.facts
+        name,
+        {},
+        name,
+        fields=fields | {"volumes": volumes, "jobs": [job]},
+        build=service.build,
+        facts=service.facts,
+        runs_once=True,
     )
 
 

@@ -122,13 +122,7 @@ def _must_run_alone(service: Service, writers: Iterable[Sequence[Mount]]) -> boo
     Nor is a program known to bear that if only scripts write beside it.
     """
     volumes = _written(service).values()
-    if (
-        service.runs_once
-        or not service.spec
-        or service.replicas > 1
-        or not volumes
-        or not all("shared" in each for each in volumes)
-    ):
+    if service.runs_once or service.replicas > 1 or not volumes or not all("shared" in each for each in volumes):
         return False
     groups = ([writer for writer, _, _ in mounts] for mounts in writers)
     neighbours = [[other for other in group if other is not service] for group in groups if service in group]

@@ -96,3 +96,10 @@ def test_a_mounted_password_is_not_stored_with_the_document(tmp_path: Path) -> N
     assert "secret" in converted({"web": {"volumes": [mount]}}, tmp_path)["web"]["files"][mount["target"]]
     inside = converted({"web": {"volumes": [mount, volume("/data")]}}, tmp_path, docker=True)
     assert (inside["web"]["files"][mount["target"]], inside.said("left out")) == ({"source": "redis.conf"}, "")
+
+
+def test_a_filled_claim_does_not_let_two_versions_run_at_once() -> None:
+    (web, _) = (
+        each for _, _, each in parse(converted({"web": {"volumes": [volume("/app/themes")]}}).text).applications()
+    )
+    assert web.exclusive_volumes == {"claim web-alone"}
