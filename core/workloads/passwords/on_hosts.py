@@ -21,6 +21,7 @@ from core.workloads.docker import labels
 from core.workloads.docker.configuration import archive, container_name
 from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.engine import Container, Engine
+from core.workloads.docker.renames import own_containers
 from core.workloads.docker.replacing import Containers
 from core.workloads.passwords.declared import Declared, holding, holds
 from core.workloads.passwords.dialects import NOT_STARTED, Shell
@@ -82,7 +83,8 @@ class OnHost:
 
     async def shell(self, declared: Declared) -> Shell | None:
         async with self.context.engine() as engine:
-            container = await self._container(engine, declared)
+            # A renamed application's former container has the passwords of its data.
+            container = self._own(await own_containers(self.context, engine), declared)
         return Shell(container.address, partial(self._run, container.id)) if container and container.running else None
 
     async def _run(self, container: str, command: Sequence[str], stdin: bytes) -> ExecResult:
@@ -100,7 +102,7 @@ class OnHost:
     async def outdated(self, client: Declared, passwords: Sequence[str]) -> list[str]:
         secrets = _secrets(client)
         async with self.context.engine() as engine:
-            container = await self._container(engine, client)
+            container = self._own(await engine.containers(self.context.owner), client)
             if not (details := container and await engine.find_container(container.name)):
                 return []
             live = await _values(engine, details, holding(secrets, passwords))
@@ -133,9 +135,9 @@ class OnHost:
         own = (each for each in (client.application, *earlier) if each.name == client.application.name)
         return (path for application in own for path in application.files)
 
-    async def _container(self, engine: Engine, declared: Declared) -> Container | None:
-        containers = await engine.containers(self.context.owner)
-        return next((each for each in containers if self.context.owns(each.labels, declared.application.name)), None)
+    def _own(self, containers: Iterable[Container], declared: Declared) -> Container | None:
+        own = (each for each in containers if self.context.owns(each.labels, declared.application.name))
+        return next((each for each in own if not each.aside), None)
 
 
 def _written_volumes(details: Details) -> frozenset[str]:

@@ -14,6 +14,7 @@ from tests.simulator.lab import Lab
 from tests.simulator.volumes.one_volume import run, shell, with_lab
 
 ONE_MACHINE = CLUSTER | {"network": "flannel", "workers": {"count": 0}, "gateways": {"count": 0}}
+ONE_MACHINE |= {"addons": {"metrics": False}}
 FIRST, SECOND, THIRD = "first-Zq81x", "it's a \\ $ecret/ü@2", "third-Kk40p"
 PLACES = (("db", "web"), ("box/db", "box/web"))
 

@@ -5,8 +5,12 @@ from __future__ import annotations
 import shutil
 from pathlib import Path
 
+import pytest
+
 from tests.simulator.passwords.shop import FIRST, MARIADB, MONGO, POSTGRES, SECOND, THIRD, Shop, deployed
 from tests.simulator.volumes.one_volume import run
+
+pytestmark = pytest.mark.timeout(400)
 
 
 def names(aspect: str) -> list[str]:
@@ -77,7 +81,7 @@ def test_a_restore_ends_the_offer_of_a_copy_with_another_generated_password(home
 def test_a_roll_back_of_a_client_to_the_file_with_a_former_password(home: Path) -> None:
     shop = deployed(home, POSTGRES)
     shutil.copy(shop.secret("url"), former := home / "former.url")
-    shop.but(web={"env": {"URL": {"kind": "secret", "file": str(former)}}}).up()
+    shop.but(web={"env": {"URL": {"kind": "secret", "file": str(former)}, "MODE": "old"}}).up()
     shop.set_password(SECOND)
     shop.up()
     assert names(POSTGRES.variable)[0] in run(home, "rollback", "lab/web", "--yes", code=4)

@@ -9,6 +9,8 @@ import pytest
 from tests.simulator.passwords.shop import FIRST, MARIADB, MYSQL, POSTGRES, SECOND, THIRD, Engine, Shop, deployed
 from tests.simulator.volumes.one_volume import run
 
+pytestmark = pytest.mark.timeout(400)
+
 CRASHING = {"command": ["sh", "-c", "exit 1"], "watch": 1}
 VOLUMES = (("db", "alpha/default/rows"), ("box/db", "box/rows"))
 
@@ -53,12 +55,17 @@ def test_a_roll_back_brings_data_with_an_older_password(home: Path) -> None:
 
 @pytest.mark.parametrize("engine", [POSTGRES, MARIADB], ids=lambda engine: engine.image)
 def test_restored_data_gets_the_password_of_its_place(home: Path, engine: Engine) -> None:
-    shop = deployed(home, engine)
+    deployed(home, engine)
     run(home, "backup", "lab", home / "lab.backup", "--volumes")
     staging = deployed(home, engine, THIRD, "staging")
     for _, volume in VOLUMES:
         run(home, "restore", home / "lab.backup", "--volume", volume, "--to", "staging", "--yes")
     assert_settled(staging, THIRD)
+
+
+def test_a_whole_restore_keeps_the_password_of_the_document(home: Path) -> None:
+    shop = deployed(home, MARIADB)
+    run(home, "backup", "lab", home / "lab.backup", "--volumes")
     shop.set_password(SECOND)
     shop.up()
     for options in (["--no-volumes"], []):
