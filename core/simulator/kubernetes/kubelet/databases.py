@@ -50,8 +50,8 @@ class Server:
     mounts: Mounts
 
     def initialize(self) -> None:
-        """What the image's entry point does. On a full disk, the directory stays empty."""
-        if self.mounts.read(self._path) is None:
+        """What the image's entry point does. Without a password, or on a full disk, the directory stays empty."""
+        if any(self._declared().values()) and self.mounts.read(self._path) is None:
             with suppress(MachineError):
                 self._save(self._first_accounts())
 
