@@ -38,6 +38,7 @@ from core.environment.plan.replacements import (
 )
 from core.environment.plan.risks import with_risk_warnings
 from core.environment.plan.stand_ins import find_stand_in
+from core.environment.plan.take_over import with_take_over_losses
 from core.environment.plan.volumes import LocalVolumes
 from core.environment.restricted_deployment import (
     is_usable,
@@ -77,7 +78,7 @@ async def _deployment_steps(context: EnvironmentContext) -> list[Step]:
         *_removal_steps(context),
         *map(spread_step, running),
     ]
-    steps = with_missing_firewall_warning(context, with_passwords(context, steps))
+    steps = with_missing_firewall_warning(context, with_passwords(context, with_take_over_losses(context, steps)))
     return context.limit(with_risk_warnings(context, steps))
 
 

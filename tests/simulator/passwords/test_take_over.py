@@ -8,6 +8,9 @@ from pathlib import Path
 
 import pytest
 
+from core.cluster.volumes.local import ROOTS
+from core.engine.consent import Consent
+from core.providers.marks import Mark
 from core.simulator.kubernetes.kubelet.databases import ACCOUNTS, accepts
 from core.simulator.world import World
 from tests.simulator.applications.documents import Part, application, port
@@ -16,6 +19,8 @@ from tests.simulator.keys import Keys
 from tests.simulator.lab import Lab
 from tests.simulator.volumes.container_shell import in_container
 from tests.simulator.volumes.one_volume import with_claim
+
+MARK = "/etc/gondolier/owner.json"
 
 
 @pytest.fixture
@@ -53,3 +58,18 @@ async def test_generated_and_own_passwords_follow_the_volumes(inventory: Invento
     assert await generated(bob) == before != ""
     assert accepts(await in_container(bob, "db", f"cat /var/lib/mysql/{ACCOUNTS}"), "root", "bob's")
     assert await bob.plan() == []
+
+
+async def test_the_volumes_of_another_cluster_are_left_behind_only_by_name(inventory: InventoryLab) -> None:
+    machines = await inventory.machines("kube-1", "kube-2", "gateway-1")
+    bob, rows = inventory.home("bob"), f"{ROOTS[0]}/pvc-1/rows"
+    machines[0].files.write(MARK, Mark("0123456789ab", "ada@desk:/home/ada", "site", "alpha", "kube-1", "f" * 64).text)
+    for path in (rows, "/var/lib/kubelet/state"):
+        machines[0].files.write(path, "theirs")
+    await bob.backend.documents.apply(inventory.document(machines), "site.yaml")
+    refused = await bob.backend.foreground.deploy("site", bob.report, ["one"])
+    assert not refused.good and "--accept-loss alpha`" in refused.message
+    assert machines[0].files.exists("/var/lib/kubelet/state")
+    outcome = await bob.backend.foreground.deploy("site", bob.report, ["one"], consent=Consent(frozenset({"alpha"})))
+    assert outcome.good, outcome.message
+    assert machines[0].files.exists(rows)
