@@ -22,7 +22,7 @@ ANONYMOUS = "anonymous volume"
 PASSWORD, LEFT_BEHIND = "the password", "data left behind"
 """Begin the texts of a login that would fail, and of a database that would start empty; no document shows these."""
 
-_ALWAYS_ASKED = (ANONYMOUS, PASSWORD, LEFT_BEHIND)
+_ALWAYS_ASKED = (WRITES_SINCE, ANONYMOUS, PASSWORD, LEFT_BEHIND)
 
 
 class NotAccepted(Refusal):

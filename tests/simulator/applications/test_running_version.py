@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 from typing import Any
 
 from core.kube.client import paths
@@ -42,17 +43,27 @@ async def test_a_killed_roll_back_is_finished_with_its_data(lab: Applications) -
     await write(lab, "one")
     await lab.deployed_as(shop("2"))
     await write(lab, "two")
-    for component, loss in LOSSES.items():
-        await asyncio.to_thread(kill_when_stopped, Home(lab.home), component, loss)
+    for component in LOSSES:
+        await asyncio.to_thread(kill_roll_back, Home(lab.home), component, "pod db stopped|container server stopped")
         await run(lab, "deploy", "lab")
     assert await state(lab) == [("1", "one")] * 2
     assert await lab.plan() == []
 
 
-def kill_when_stopped(home: Home, component: str, loss: str) -> None:
-    with home.start("rollback", f"lab/{component}", "--yes", "--accept-loss", loss) as process:
+async def test_writes_after_a_killed_roll_back_need_consent_again(lab: Applications) -> None:
+    await lab.deployed_as(shop("2"))
+    await asyncio.to_thread(kill_roll_back, Home(lab.home), "db", "pulling example.org/db:1")
+    await write(lab, "later")
+    assert f"--accept-loss {LOSSES['db']}" in await run(lab, "deploy", "lab", status=1)
+    assert (await state(lab))[0] == ("2", "later")
+    await run(lab, "deploy", "lab", "--accept-loss", LOSSES["db"])
+    assert (await state(lab))[0] == ("1", "one")
+
+
+def kill_roll_back(home: Home, component: str, pattern: str) -> None:
+    with home.start("rollback", f"lab/{component}", "--yes", "--accept-loss", LOSSES[component]) as process:
         assert process.stdout is not None
-        next(line for line in process.stdout if "pod db stopped" in line or "container server stopped" in line)
+        next(line for line in process.stdout if re.search(pattern, line))
         process.kill()
 
 
