@@ -14,6 +14,7 @@ from core.model.ports.connections import Unit, scope_id
 from core.model.schema.env_values import GeneratedValue
 from core.store.vault import MarkedSecret
 from core.workloads.passwords.declared import Declared, Server, declared_servers, holding
+from core.workloads.passwords.dialects import Answer, client_of
 from core.workloads.passwords.runtime import Installed, Runtime, given_logins
 from core.workloads.variables import NOT_GENERATED, Value, is_file
 from core.workloads.versions.data import moment
@@ -62,6 +63,7 @@ class Guard:
 
     async def _find_losses(self) -> list[Loss]:
         losses = [loss for server in self.servers for loss in await self._of_server(server)]
+        losses += [loss for server in self.servers for loss in await self._set_by_hand(server)]
         if self.copy_times is not None:
             losses += [loss for server in self.servers for loss in self._of_earlier_clients(server, self.deployed)]
             return [*losses, *(loss for server in self.servers for loss in self._of_copy(server, self.copy_times))]
@@ -76,6 +78,27 @@ class Guard:
         present = await given_logins(server, shell) if shell else []
         present = [login for login in present if (server.title, login.variable) not in self._adopted]
         return [*self._unchangeable(server, present), *self._forgotten(server, present)]
+
+    async def _set_by_hand(self, server: Server) -> list[Loss]:
+        """A password that no run has put there may have replaced a leaked one, or be the one that clients use."""
+        settled = server.record.settled
+        is_explained = settled is not None and (settled.state != "in force" or server.is_changing)
+        if is_explained or not server.database.engine.dialect or (shell := await self.runtime.shell(server)) is None:
+            return []
+        client = client_of(server.database, shell)
+        denied = [login for login in server.logins() if await client.check(login) is Answer.DENIED]
+        present = await given_logins(server, shell) if denied else []
+        working = {login.account for login in present if await client.check(login) is Answer.ACCEPTED}
+        return [
+            self.runtime.loss(
+                server.database.data,
+                login.variable,
+                f"{PASSWORD} that user {login.user} has in {server.title} is not the document's, and would be "
+                f"replaced: to keep it, put it into {login.variable}",
+            )
+            for login in denied
+            if login.account not in working
+        ]
 
     def _unchangeable(self, server: Server, present: Sequence[Login]) -> Iterator[Loss]:
         record, engine = server.record, server.database.engine

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+import hashlib
+import json
+import shlex
 import shutil
 from pathlib import Path
 
 import pytest
 
+from core.simulator.kubernetes.kubelet.databases import ACCOUNTS
 from tests.simulator.passwords.shop import FIRST, MARIADB, MONGO, POSTGRES, SECOND, THIRD, Shop, deployed
 from tests.simulator.volumes.one_volume import run
 
@@ -86,3 +90,14 @@ def test_a_roll_back_of_a_client_to_the_file_with_a_former_password(home: Path) 
     shop.up()
     assert names(POSTGRES.variable)[0] in run(home, "rollback", "lab/web", "--yes", code=4)
     assert shop.logins() == [SECOND] * 2
+
+
+def test_a_password_that_was_set_by_hand(home: Path) -> None:
+    shop, file = deployed(home, POSTGRES), f"{POSTGRES.directory}/{ACCOUNTS}"
+    accounts = json.dumps({POSTGRES.user: hashlib.sha256(THIRD.encode()).hexdigest()})
+    for place in ("db", "box/db"):
+        shop.see(place, f"echo {shlex.quote(accounts)} > {file}")
+    assert "is not the document's" in shop.up(code=1)
+    assert shop.logins() == [f"{FIRST} is denied"] * 2
+    shop.up(*names(POSTGRES.variable))
+    assert shop.logins() == [FIRST] * 2
