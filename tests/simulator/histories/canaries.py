@@ -62,10 +62,10 @@ UPLOADS = Canary(f"box/:{HOST_PATHS[HOST]}", HOST, HOST)
 MEDIA = Canary(f"alpha/:{HOST_PATHS[POD]}", CLUSTER, POD)
 VOLUMES = (LEDGER, STOCK, COINS, FILES, UPLOADS, MEDIA)
 CANARIES = (SECRET, *VOLUMES)
+IN_DOCKER = "/var/lib/docker/volumes/files/_data"
 
 _SECRETS = "/api/v1/namespaces/shop/secrets"
 _UNREADABLE = "Internal error occurred"
-_IN_DOCKER = "/var/lib/docker/volumes/files/_data/canary"
 
 
 def read_secret(kubeconfig: str) -> str | None:
@@ -78,6 +78,17 @@ def read_secret(kubeconfig: str) -> str | None:
             except Transient as error:
                 assert _UNREADABLE not in str(error), f"the Secret cannot be read: {error}"
                 return None
+
+    return asyncio.run(read())
+
+
+def read_images(kubeconfig: str, pod: str) -> list[str]:
+    """The images of a pod's running replicas."""
+
+    async def read() -> list[str]:
+        async with Cluster(yaml.safe_load(kubeconfig), "alpha") as api:
+            replicas = await api.list("/api/v1/namespaces/default/pods", dict, labels=f"id={pod}")
+            return [replica["spec"]["containers"][0]["image"] for replica in replicas if is_running(replica)]
 
     return asyncio.run(read())
 
@@ -102,10 +113,10 @@ def exchange(sandbox: Sandbox, document: Object, values: Mapping[Canary, str]) -
     async def work(context: EnvironmentContext) -> dict[Canary, str]:
         return {canary: await _EXCHANGES[canary](context, document, value) for canary, value in values.items()}
 
-    return asyncio.run(_with_context(sandbox, document, work))
+    return asyncio.run(with_context(sandbox, document, work))
 
 
-async def _with_context(
+async def with_context(
     sandbox: Sandbox, document: Object, work: Callable[[EnvironmentContext], Awaitable[Result]]
 ) -> Result:
     with Store(sandbox.home) as store:
@@ -158,30 +169,30 @@ async def _running_pod(api: Cluster, namespace: str, labels: str, replicas: int)
     pods: list[Object] = []
     for _ in range(int(PATIENCE * 10)):
         pods = list(await api.list(f"/api/v1/namespaces/{namespace}/pods", dict, labels=labels))
-        if len(pods) == replicas and all(map(_is_running, pods)):
+        if len(pods) == replicas and all(map(is_running, pods)):
             return str(pods[0]["metadata"]["name"])
         await asyncio.sleep(0.1)
     raise AssertionError(f"{replicas} with {labels} should run: {[(pod['metadata'], pod['status']) for pod in pods]}")
 
 
-def _is_running(pod: Object) -> bool:
+def is_running(pod: Object) -> bool:
     return pod["status"]["phase"] == "Running" and "deletionTimestamp" not in pod["metadata"]
 
 
 async def _in_docker(context: EnvironmentContext, document: Object, value: str) -> str:
-    machine = await context.connections.get(_host_machine(document))
-    former = await machine.run(f"cat {_IN_DOCKER}", check=False)
-    await machine.run(f"echo {value} > {_IN_DOCKER}")
+    machine = await context.connections.get(host_machine(document))
+    former = await machine.run(f"cat {IN_DOCKER}/canary", check=False)
+    await machine.run(f"echo {value} > {IN_DOCKER}/canary")
     return former.stdout.strip()
 
 
-def _host_machine(document: Object) -> str:
+def host_machine(document: Object) -> str:
     host = component(document, HOST)
     return str(host.get("hostname") or host["name"])
 
 
 async def _in_uploads(context: EnvironmentContext, document: Object, value: str) -> str:
-    return await _in_host_path(context, [_host_machine(document)], _host_machine(document), UPLOADS, value)
+    return await _in_host_path(context, [host_machine(document)], host_machine(document), UPLOADS, value)
 
 
 async def _in_media(context: EnvironmentContext, document: Object, value: str) -> str:

@@ -19,6 +19,7 @@ from tests.simulator.crash.points import Where
 from tests.simulator.crash.run import Watch
 from tests.simulator.forking import run_forked
 from tests.simulator.histories import server
+from tests.simulator.histories.documents import PASSWORD
 
 KILLED = -signal.SIGKILL
 PASSPHRASE = "open sesame"
@@ -44,6 +45,7 @@ def run(home: Path, words: Sequence[str], kill_at: int | None = None) -> Result:
         "GONDOLIER_CONFIG": str(home / "config.toml"),
         "GONDOLIER_CACHE": str(home.with_name("cache")),
         "GONDOLIER_PASSPHRASE": PASSPHRASE,
+        PASSWORD: home.with_name("password").read_text(),
     }
     stdout, stderr = home.with_name("stdout"), home.with_name("stderr")
     code = run_forked(words, environ, stdout, stderr, partial(_prepare, words, kill_at))

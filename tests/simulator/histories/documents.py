@@ -12,8 +12,11 @@ Object = dict[str, Any]
 
 CLUSTER, POD, MANIFEST, HOST = "KubernetesCluster", "KubernetesPod", "KubernetesManifest", "DockerStandaloneHost"
 RELEASE = "HelmRelease"
-MOUNT = "/data"
+MOUNT = "/var/lib/postgresql/data"
 """Where each application has its volume."""
+
+PASSWORD = "POSTGRES_PASSWORD"
+_SECRET, _GENERATED = {"kind": "secret", "env": PASSWORD}, {"kind": "generated"}
 
 HOST_PATHS = {HOST: "/srv/uploads", POD: "/srv/media"}
 """The host has its own from the beginning. The pod does not: no server would repair a node that may have it."""
@@ -27,8 +30,8 @@ def jobs(migration: str = "sleep 1") -> list[Object]:
     ]
 
 
-def _application(claim: str) -> Object:
-    return {"name": "db", "image": "busybox:1.36", "command": ["sleep", "infinity"], "jobs": jobs()} | {
+def _application(claim: str, password: Object) -> Object:
+    return {"name": "db", "image": "postgres:17.1", "env": {PASSWORD: password}, "jobs": jobs()} | {
         "volumes": {MOUNT: {"kind": "claim", "claim": claim, "size": "1Gi"}}
     }
 
@@ -75,10 +78,16 @@ _COMPONENTS: list[Object] = [
         "pools": [{"name": "ssd", "count": 1, "max": 2}],
         "repair": {"after": 1},
     },
-    {"kind": POD, "name": "books", "cluster": "alpha", "replicas": 1, "applications": [_application("ledger")]},
+    {
+        "kind": POD,
+        "name": "books",
+        "cluster": "alpha",
+        "replicas": 1,
+        "applications": [_application("ledger", _SECRET)],
+    },
     {"kind": MANIFEST, "name": "shop", "cluster": "alpha", "manifests": _STOCK},
     {"kind": RELEASE, "name": "till", "cluster": "alpha", "chart": "till", "release": "till", "namespace": "till"},
-    {"kind": HOST, "name": "box", "applications": [_application("files")]},
+    {"kind": HOST, "name": "box", "applications": [_application("files", _GENERATED)]},
 ]
 
 
@@ -97,6 +106,25 @@ def component(document: Object, kind: str) -> Object:
 def has_host_path(document: Object, kind: str) -> bool:
     """Whether the pod or the Docker host writes to its host path."""
     return any(HOST_PATHS[kind] in each["volumes"] for each in component(document, kind).get("applications", ()))
+
+
+def has_secret(document: Object, kind: str) -> bool:
+    """Whether the password of the pod's or the Docker host's database is the operator's secret."""
+    return any(each["env"][PASSWORD] == _SECRET for each in component(document, kind).get("applications", ()))
+
+
+def _databases(document: Object) -> list[Object]:
+    return [each for kind in (POD, HOST) for each in component(document, kind).get("applications", ())]
+
+
+def _switch_passwords(document: Object) -> None:
+    for application in _databases(document):
+        application["env"][PASSWORD] = dict(_GENERATED if application["env"][PASSWORD] == _SECRET else _SECRET)
+
+
+def _rename_applications(document: Object) -> None:
+    for application in _databases(document):
+        _rename(application)
 
 
 def _switch_host_path(document: Object, kind: str) -> None:
@@ -157,26 +185,26 @@ def _resize(document: Object, **counts: int) -> None:
 
 
 def _change_applications(document: Object) -> None:
-    for application in (each for kind in (POD, HOST) for each in component(document, kind).get("applications", ())):
-        application["env"] = {"EDITION": application.get("env", {}).get("EDITION", "") + "I"}
+    for application in _databases(document):
+        application["env"]["EDITION"] = application["env"].get("EDITION", "") + "I"
 
 
 def _switch_jobs(document: Object) -> None:
-    for application in (each for kind in (POD, HOST) for each in component(document, kind).get("applications", ())):
+    for application in _databases(document):
         if application.pop("jobs", None) is None:
             application["jobs"] = jobs()
 
 
 def _change_images(document: Object) -> None:
-    for application in (each for kind in (POD, HOST) for each in component(document, kind).get("applications", ())):
+    for application in _databases(document):
         application["image"] += "1"
 
 
 BAD_VERSIONS: Mapping[str, tuple[tuple[str, ...], Object]] = {
-    "a missing image": ((POD, HOST), {"image": "busybox:no-such"}),
-    "a late crash": ((POD, HOST), {"image": "busybox:late", "command": ["sh", "-c", "sleep 5; exit 1"]}),
+    "a missing image": ((POD, HOST), {"image": "postgres:17-no-such"}),
+    "a late crash": ((POD, HOST), {"image": "postgres:17-late", "command": ["sh", "-c", "sleep 5; exit 1"]}),
     # A Docker host would restart it for half a minute.
-    "never ready": ((POD,), {"image": "busybox:never", "command": ["sh", "-c", "exit 1"]}),
+    "never ready": ((POD,), {"image": "postgres:17-never", "command": ["sh", "-c", "exit 1"]}),
 }
 """The kinds of components that get each bad version, and its fields."""
 
@@ -211,6 +239,8 @@ EDITS: Mapping[str, Callable[[Object], None]] = {
     "rename the release's component": lambda document: _rename(component(document, RELEASE)),
     "remove the release": lambda document: _remove(document, RELEASE),
     "rename the pod": lambda document: _rename(component(document, POD)),
+    "rename the applications": _rename_applications,
+    "generate the passwords, or read them from the secret": _switch_passwords,
     "add or remove the pod's host path": lambda document: _switch_host_path(document, POD),
     "rename the pool": _rename_pool,
     "add or remove the machines' settings": _switch_settings,
@@ -233,3 +263,6 @@ EDITS: Mapping[str, Callable[[Object], None]] = {
     "declare everything again": _declare_again,
 }
 """Each changes a document in place; one that finds nothing to change leaves it as it is."""
+
+RENAMES = ("rename the pod", "rename the applications")
+"""The edits after which another name has a database's volume."""

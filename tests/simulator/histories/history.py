@@ -13,10 +13,10 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
 
 from core.actions import COMPONENT_ACTIONS
-from core.actions.declared import ROLLBACKS, UPDATE_SYSTEM, UPKEEP
+from core.actions.declared import ROLLBACK, ROLLBACKS, UPDATE_SYSTEM, UPKEEP
 from core.store.buckets.path import BucketPath, Location
 from tests.object_store import ObjectStore, backups_field
-from tests.simulator.histories import jobs
+from tests.simulator.histories import jobs, versions
 from tests.simulator.histories.canaries import SECRET, VOLUMES
 from tests.simulator.histories.commands import KILLED, PASSPHRASE
 from tests.simulator.histories.documents import (
@@ -25,6 +25,7 @@ from tests.simulator.histories.documents import (
     EDITS,
     HOST,
     POD,
+    RENAMES,
     component,
     first_document,
     with_bad_version,
@@ -32,6 +33,7 @@ from tests.simulator.histories.documents import (
 from tests.simulator.histories.model import Model
 from tests.simulator.histories.operator import REFUSED, Operator
 from tests.simulator.histories.sandbox import Sandbox
+from tests.simulator.histories.take_over import take_over_the_host
 
 Item = TypeVar("Item")
 
@@ -44,11 +46,15 @@ _MOMENTS = sorted({round(1.2**power) for power in range(36)})
 kills = st.sampled_from([*[None] * 60, *_MOMENTS])
 choices = st.sampled_from(range(12))
 edits = st.sampled_from(sorted(EDITS))
+kinds = st.sampled_from([POD, HOST])
+renames = st.sampled_from([None, *RENAMES])
 
 
 def prepare(sandbox: Sandbox) -> Model:
     """The beginning of every history: deployed, used, with a nightly snapshot, a backup and an export."""
     history = History(sandbox, Model())
+    sandbox.new_password()
+    sandbox.move_tags()
     history.operator.apply(first_document())
     assert history.operator.deploy().code == 0
     for command in ("maintain", "backup --volumes", "export"):
@@ -137,12 +143,51 @@ class History(RuleBasedStateMachine):
         self.operator.apply(good)
         self.operator.deploy()
 
-    @rule(is_new=st.booleans(), kind=st.sampled_from([POD, HOST]), action=st.sampled_from(ROLLBACKS), kill_at=kills)
+    @rule(is_new=st.booleans(), kind=kinds, action=st.sampled_from(ROLLBACKS), kill_at=kills)
     def roll_back_a_version(self, is_new: bool, kind: str, action: str, kill_at: int | None) -> None:
         if is_new:
             self.change("new images", None, None)
         name = component(self.sandbox.document(draft=False) or {}, kind).get("name", "books")
         self.operator.roll_back_version(name, action, kill_at)
+
+    @rule(kind=kinds, rename=renames, kill_at=kills)
+    def roll_back_and_deploy(self, kind: str, rename: str | None, kill_at: int | None) -> None:
+        versions.roll_back_and_deploy(self.operator, kind, rename, kill_at)
+
+    @rule(kind=kinds, choice=choices)
+    def restart_after_tags_have_moved(self, kind: str, choice: int) -> None:
+        versions.restart_after_tags_have_moved(self.operator, kind, choice)
+
+    @rule(version=st.sampled_from([*sorted(BAD_VERSIONS), None]), rename=renames, choice=choices)
+    def act_after_a_failed_version(self, version: str | None, rename: str | None, choice: int) -> None:
+        """Without a `version` of the databases, it is one of a pod that can be scaled."""
+        if version:
+            versions.act_after_a_failed_version(self.operator, version, rename, choice)
+        else:
+            versions.scale_after_a_failed_version(self.operator)
+
+    @rule(kill_at=kills, then=st.sampled_from(["", "restore a volume", "roll back"]), kind=kinds)
+    def change_the_password(self, kill_at: int | None, then: str = "", kind: str = POD) -> None:
+        """Few histories would then go back to data with the former password by themselves."""
+        if then == "roll back":
+            self.change("new images", None, None)
+        versions.change_the_password(self.operator, kill_at)
+        if then == "restore a volume":
+            self.restore_volume(-1, VOLUMES.index(versions.DATA[kind]), None)
+        for _ in range(2 if then == "roll back" else 0):
+            self.roll_back_a_version(False, kind, ROLLBACK, None)
+
+    @rule(backup=choices, kind=kinds, roll_back=st.booleans(), kill_at=kills)
+    def restore_to_the_other_database(self, backup: int, kind: str, roll_back: bool, kill_at: int | None) -> None:
+        if roll_back:
+            self.change("new images", None, None)
+        versions.restore_to(self.operator, _pick(self._backups(), backup), kind, kill_at)
+        if roll_back:
+            self.roll_back_a_version(False, kind, ROLLBACK, None)
+
+    @rule(kill_at=kills)
+    def take_over_from_an_empty_home(self, kill_at: int | None) -> None:
+        take_over_the_host(self.operator, kill_at)
 
     def _targets(self, action: str) -> list[str]:
         document = self.sandbox.document(draft=False) or {}

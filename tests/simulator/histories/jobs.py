@@ -17,15 +17,9 @@ def _places(document: Object) -> dict[str, str]:
     return {kind: f"lab/{part['name']}" for kind in (POD, HOST) if (part := component(document, kind))}
 
 
-def _settled_document(operator: Operator) -> Object:
-    """The deployed document if all is as it says; else a job could wait for minutes for a machine."""
-    deployed = operator.sandbox.document(draft=False) or {}
-    return deployed if operator.settled and deployed == operator.sandbox.document(draft=True) else {}
-
-
 def run_by_hand(operator: Operator) -> None:
     """A command finds its application's data, a declared job succeeds, and no job has ever run twice at once."""
-    document = _settled_document(operator)
+    document = operator.settled_document()
     for kind, place in _places(document).items():
         found = operator.run("run", place, "--", "cat", f"{MOUNT}/canary").stdout.strip()
         assert found in operator.model.expected[LEDGER if kind == POD else FILES], found
@@ -38,7 +32,7 @@ def run_by_hand(operator: Operator) -> None:
 
 def fail_a_migration(operator: Operator, kill_at: int | None) -> None:
     """The version that it stops never runs, whether or not its deployment is killed. Then the edit is taken back."""
-    if not (places := _places(good := _settled_document(operator))):
+    if not (places := _places(good := operator.settled_document())):
         return
     EDITS["change the applications"](bad := copy.deepcopy(good))
     for kind in places:

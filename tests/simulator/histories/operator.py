@@ -18,6 +18,7 @@ from tests.releases import write_files
 from tests.simulator.histories import commands, server
 from tests.simulator.histories.canaries import CANARIES, SECRET, VOLUMES, Canary, exchange, read_revisions, read_secret
 from tests.simulator.histories.commands import KILLED, Result
+from tests.simulator.histories.databases import running_databases
 from tests.simulator.histories.documents import CHART, CLUSTER, Object, component
 from tests.simulator.histories.model import EMPTY, Model, named_in
 from tests.simulator.histories.sandbox import Disk, Sandbox
@@ -64,6 +65,11 @@ class Operator:
             assert result.code in (REFUSED, NOT_FOUND), f"it does not wait for the other run:\n{result.output}"
         return self.run(*words, kill_at=kill_at)
 
+    def perform_accepting(self, *words: str, kill_at: int | None = None) -> Result:
+        """Like `perform`, and once more with the losses that a refusal names."""
+        result = self.perform(*words, kill_at=kill_at)
+        return self.run(*words, *_accepting(names), kill_at=kill_at) if (names := _asked_for(result)) else result
+
     def run(self, *words: str, kill_at: int | None = None, reads: bool = False) -> Result:
         """Run any command: one that `reads` or is refused changes nothing, and while all is settled none fails."""
         before = self.sandbox.state()
@@ -86,6 +92,11 @@ class Operator:
             self.model.save(snapshot.name, [SECRET])
         self.model.announced({*VOLUMES} - {*self.saveable()})
         return result
+
+    def settled_document(self) -> Object:
+        """The deployed document if all is as it says; else a job, say, could wait for minutes for a machine."""
+        deployed = self.sandbox.document(draft=False) or {}
+        return deployed if self.settled and deployed == self.sandbox.document(draft=True) else {}
 
     def saveable(self) -> list[Canary]:
         """A host path is data only while the deployed document has it."""
@@ -165,8 +176,6 @@ class Operator:
             result = self.run(*words, *_accepting(names), kill_at=kill_at)
         if any(step["trouble"] for step in steps):
             self._accept([*_EMPTIED.findall(result.output), *_REPORTED.findall(result.output)], document)
-        if result.code == 0 and words[-1] == "scale-pod-up":
-            assert "would write to the same files" in result.output, result.output
         if result.code == 0 and (self.settled or words[0] == "deploy"):
             self.use_data()
         return result
@@ -215,9 +224,7 @@ class Operator:
         saved, deployed = self.model.saved[file.name].get(canary), self.sandbox.document(draft=False) or {}
         certain = self.settled and saved and EMPTY not in saved and canary.is_used_in(deployed)
         words = ["restore", str(file), "--volume", canary.host_path or canary.name, "--yes"]
-        result = self.perform(*words, kill_at=kill_at)
-        if names := _asked_for(result):
-            result = self.run(*words, *_accepting(names), kill_at=kill_at)
+        result = self.perform_accepting(*words, kill_at=kill_at)
         # Several nodes may have the pod's host path, and then the user has to name one.
         assert result.code in (0, KILLED) or not certain or _SEVERAL in result.stderr, result.output
         if result.code == 0:
@@ -253,9 +260,7 @@ class Operator:
 
     def go_back(self, *words: str, kill_at: int | None = None, replaced: Collection[Canary] = ()) -> Result:
         """Run `restore` or `recover`. A volume that is not `replaced` may only be lost if the report names it."""
-        result = self.perform(*words, kill_at=kill_at)
-        if names := _asked_for(result):
-            result = self.run(*words, *_accepting(names), kill_at=kill_at)
+        result = self.perform_accepting(*words, kill_at=kill_at)
         if result.code != REFUSED:
             self.model.announced(canary for canary in {*VOLUMES} - {*replaced} if canary.name in result.output)
             self.model.announced(self._host_paths_in(result.output) - {*replaced})
@@ -295,7 +300,8 @@ class Operator:
         self.settled = False
 
     def use_data(self) -> None:
-        """After a complete deployment the applications find their data, and write new data."""
+        """After a complete deployment the applications log in, find their data, and write new data."""
+        running_databases(self.sandbox)
         document = self.sandbox.document(draft=False) or {}
         values = self.model.new_values(canary for canary in CANARIES if canary.is_used_in(document))
         for canary, value in exchange(self.sandbox, document, values).items():

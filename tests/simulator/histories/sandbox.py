@@ -125,6 +125,18 @@ class Sandbox:
         fault = {"kind": "package-outdated", "environment": "lab", "parameters": {"package": package}}
         asyncio.run(self.simulator.request("inject", dict, **fault))
 
+    def move_tags(self) -> None:
+        """Point every tag in the registries at a new image."""
+        print("# the tags move")
+        asyncio.run(self.simulator.request("inject", dict, kind="tag-moved", environment="lab"))
+
+    def new_password(self) -> str:
+        """Change the secret that commands find in their variables."""
+        print("# the secret changes")
+        file = self.directory / "password"
+        file.write_text(password := f"{file.read_text() if file.exists() else 'sesame-'}I")
+        return password
+
     def stop(self) -> None:
         """Stop the simulator."""
         asyncio.run(self.simulator.stop())

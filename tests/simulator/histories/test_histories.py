@@ -7,7 +7,7 @@ import itertools
 import math
 import os
 import shutil
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 import pytest
 from hypothesis import HealthCheck, Phase, seed, settings
@@ -19,9 +19,10 @@ from tests.object_store import BUCKET, ObjectStore, needs_store, store
 from tests.releases import needs_helm
 from tests.seed import SEED
 from tests.simulator.histories.canaries import VOLUMES
-from tests.simulator.histories.documents import BAD_VERSIONS, HOST, POD
+from tests.simulator.histories.documents import BAD_VERSIONS, HOST, POD, RENAMES
 from tests.simulator.histories.history import History, copy_of, prepare
 from tests.simulator.histories.sandbox import Sandbox
+from tests.simulator.histories.versions import settled_databases
 
 __all__ = ["store"]
 
@@ -56,6 +57,18 @@ def begin_with_bucket(begin: Begin, store: ObjectStore) -> Begin:
     return lambda: begin(BucketPath(BUCKET, f"history-{next(numbers)}"), store)
 
 
+@pytest.fixture
+def history(begin: Begin) -> Iterator[History]:
+    """Operations on databases do nothing unless both run as declared, so that is checked before and after."""
+    history = begin()
+    try:
+        assert settled_databases(history.operator)
+        yield history
+        assert settled_databases(history.operator)
+    finally:
+        history.sandbox.stop()
+
+
 def try_histories(begin: Begin, part: str, histories: int, steps: int) -> None:
     """A history takes seconds, so one that fails is not shrunk."""
     chosen = settings(
@@ -71,7 +84,7 @@ def try_histories(begin: Begin, part: str, histories: int, steps: int) -> None:
 
 @pytest.mark.timeout(900)
 def test_some_histories(begin: Begin) -> None:
-    try_histories(begin, "default", histories=3, steps=6)
+    try_histories(begin, "some", histories=3, steps=6)
 
 
 @pytest.mark.long
@@ -125,6 +138,52 @@ def test_versions_across_moves_and_restores(begin: Begin) -> None:
         history.nothing_is_lost_unannounced()
     finally:
         history.sandbox.stop()
+
+
+_OPERATIONS: dict[str, Callable[[History, str, int | None], None]] = {
+    "password": lambda history, kind, kill_at: history.change_the_password(kill_at, "restore a volume", kind),
+    "password-and-roll-back": lambda history, kind, kill_at: history.change_the_password(kill_at, "roll back", kind),
+    "restore-to": lambda history, kind, kill_at: history.restore_to_the_other_database(-1, kind, True, kill_at),
+    "roll-back": lambda history, kind, kill_at: history.roll_back_and_deploy(kind, None, kill_at),
+    "renamed-pod": lambda history, kind, kill_at: history.roll_back_and_deploy(kind, RENAMES[0], kill_at),
+    "renamed-application": lambda history, kind, kill_at: history.roll_back_and_deploy(kind, RENAMES[1], kill_at),
+}
+
+
+@pytest.mark.long
+@pytest.mark.timeout(1800)
+@pytest.mark.parametrize("operation", _OPERATIONS)
+def test_databases_through_an_operation_and_its_kills(history: History, operation: str) -> None:
+    """Drawn histories meet each of these too seldom. The second half has the other kinds of passwords."""
+    for rounds in ([(POD, None), (HOST, 46)], [(HOST, None), (POD, 66)]):
+        for kind, kill_at in rounds:
+            _OPERATIONS[operation](history, kind, kill_at)
+            history.nothing_is_lost_unannounced()
+            assert settled_databases(history.operator)
+        history.change("generate the passwords, or read them from the secret", None, None)
+
+
+@pytest.mark.long
+@pytest.mark.timeout(1800)
+@pytest.mark.parametrize("rename", [None, *RENAMES])
+def test_actions_after_failed_versions(history: History, rename: str | None) -> None:
+    for choice, version in enumerate([*BAD_VERSIONS, *([] if rename else [None])]):
+        history.act_after_a_failed_version(version, rename, choice)
+
+
+@pytest.mark.long
+@pytest.mark.timeout(1800)
+def test_restarts_after_tags_have_moved(history: History) -> None:
+    for kind, choice in itertools.product((POD, HOST), range(3)):
+        history.restart_after_tags_have_moved(kind, choice)
+
+
+@pytest.mark.long
+@pytest.mark.timeout(1800)
+def test_take_overs(history: History) -> None:
+    for kill_at in (None, 5, 18, 38):
+        history.take_over_from_an_empty_home(kill_at)
+    history.repair()
 
 
 @pytest.mark.long
