@@ -16,6 +16,9 @@ SUBNETS = {"cluster": "10.162.0.0/24", "host": "10.163.0.0/24"}
 ADDRESSES = {"cluster": "10.162.0.11", "host": "10.163.0.11"}
 
 _MOVING = "judged/moving"
+_REGISTRIES = '[[registry]]\nprefix = "docker.io"\nlocation = "{}"\ninsecure = true\n'
+"""For the newest image of a tag, `deploy --image` asks skopeo, which reads this (containers-registries.conf(5))."""
+
 _PODS_AT_ONCE = 6
 """A busy machine takes longer to end all pods than the lab waits for kubectl."""
 
@@ -100,7 +103,10 @@ class Deployment:
 @contextmanager
 def deployment_running(lab: Lab, target: str, cases: Sequence[Case]) -> Iterator[Deployment]:
     """The projects of the cases are in the folder `projects` of the lab's home, where its commands then run."""
-    enter = (*lab.enter, "env", f"--chdir={lab.home / 'projects'}", f"GONDOLIER_REGISTRY_MIRROR={lab.registry}")
+    (settings := lab.home / ".config/containers/registries.conf").parent.mkdir(parents=True)
+    settings.write_text(_REGISTRIES.format(lab.registry.removeprefix("http://")))
+    variables = f"HOME={lab.home}", f"GONDOLIER_REGISTRY_MIRROR={lab.registry}"
+    enter = (*lab.enter, "env", f"--chdir={lab.home / 'projects'}", *variables)
     try:
         yield Deployment(replace(lab, enter=enter), target, cases)
     finally:
