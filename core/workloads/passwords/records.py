@@ -12,6 +12,7 @@ import msgspec
 
 from core.model.databases import Login
 from core.store.vault import Vault
+from core.support.decodable import decodable
 
 KEPT_PASSWORDS = 24
 """So many of the last passwords are kept for a database that needs a former one to get a new one."""
@@ -39,7 +40,7 @@ class PasswordRecord:
     @property
     def settled(self) -> Settled | None:
         content = self.vault.note(self._settled_note)
-        return msgspec.json.decode(content, type=Settled) if content else None
+        return msgspec.json.decode(content, type=decodable(Settled)) if content else None
 
     def marks_of(self, logins: Iterable[Login]) -> dict[str, str]:
         return {login.account: self.vault.mark_secret(login.password).mark for login in logins}
@@ -62,7 +63,7 @@ class PasswordRecord:
     @property
     def known(self) -> list[str]:
         """The passwords that the data or a copy of it may have, newest first."""
-        return msgspec.json.decode(self.vault.note(self._known_note) or b"[]", type=list[str])
+        return msgspec.json.decode(self.vault.note(self._known_note) or b"[]", type=decodable(list[str]))
 
     def remember(self, passwords: Iterable[str]) -> None:
         known = list(dict.fromkeys([*passwords, *self.known]))[:KEPT_PASSWORDS]

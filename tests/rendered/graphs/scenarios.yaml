@@ -354,12 +354,18 @@ anonymous-volumes:
     - {component: alpha, machine: kube-1, owner: web, in_claim: false}
 
 passwords:
-  about: A database and its client get a new password, in pods and on a Docker host.
+  about: A database and its client get a new password on a Docker host, and keep theirs in pods.
   before:
-    - {kind: KubernetesCluster, name: alpha, version: "1.36", workers: {count: 0}, gateways: {count: 0}}
-    - {kind: KubernetesPod, name: web, cluster: alpha, applications: [
+    - &single {kind: KubernetesCluster, name: alpha, version: "1.36", workers: {count: 0}, gateways: {count: 0}}
+    - &client-pod {kind: KubernetesPod, name: web, cluster: alpha, applications: [
         &client {name: site, image: "nginx:1", env: {URL: "postgres://postgres:sesame@sql/"}}]}
-    - {kind: KubernetesPod, name: db, cluster: alpha, applications: [
+    - &server-pod {kind: KubernetesPod, name: db, cluster: alpha, applications: [
         &server {name: sql, image: "postgres:17", env: {POSTGRES_PASSWORD: sesame},
                  volumes: {/var/lib/postgresql/data: {kind: claim, claim: rows, size: 1Gi}}}]}
     - {kind: DockerStandaloneHost, name: box, applications: [*client, *server]}
+  components:
+    - *single
+    - *client-pod
+    - *server-pod
+    - {kind: DockerStandaloneHost, name: box, applications: [
+        {<<: *client, env: {URL: "postgres://postgres:barley@sql/"}}, {<<: *server, env: {POSTGRES_PASSWORD: barley}}]}

@@ -20,6 +20,7 @@ from core.cluster.spec.membership import Member
 from core.cluster.spec.node_labels import APPLIED, ROLE_LABEL
 from core.cluster.spec.versions import INSTALLED
 from core.environment.anonymous_volumes.records import AnonymousVolume, within_mount
+from core.environment.applications.variables import value_sources
 from core.environment.context import EnvironmentContext
 from core.machines.observed import HostFacts
 from core.model.document import parse
@@ -27,6 +28,7 @@ from core.model.ports.allocation import ALL_PORTS
 from core.providers.base import CloudMachine
 from core.store.machines import MachineRecord
 from core.store.store import Store
+from core.workloads.passwords.declared import declared_servers
 from tests.rendered.graphs import FOLDER
 
 Part = dict[str, Any]
@@ -130,6 +132,8 @@ class World:
                 self._add_machine(component.component, node)
         for cluster in context.clusters.values():
             self._start(cluster)
+        for server in declared_servers(value_sources(context)):
+            server.record.settle(server.logins(generate=True))
 
     def _add_machine(self, component: str, node: Node) -> None:
         name, address = node.name, node.address or f"10.0.0.{len(self.store.machines.list('lab')) + 11}"
