@@ -32,7 +32,8 @@ CLUSTER = """\
   - kind: KubernetesPod
     name: db
     cluster: alpha
-    applications: [{name: db, image: "nginx:1.29", volumes: {/data: {kind: claim, claim: ledger, size: 1Gi}}}]
+    applications:
+      - {name: db, image: "nginx:1.29", volumes: {/data: {kind: claim, claim: ledger, size: 1Gi, shared: true}}}
 """
 BOX = """\
   - kind: DockerStandaloneHost
