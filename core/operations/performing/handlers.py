@@ -18,7 +18,6 @@ from core.operations.performing import helm
 from core.operations.performing.labels import set_labels
 from core.operations.performing.operation import Handler, Operation
 from core.support.errors import Refusal, Trouble
-from core.workloads.pods.claim_writers import refuse_second_writer
 
 _LONGEST_NAME = 52
 """The maximum length of a CronJob name, which leaves room for the suffix in the names of its jobs."""
@@ -52,6 +51,8 @@ def _scale_by(step: int) -> Handler:
 
 
 async def _scale(operation: Operation, replicas: int) -> str:
+    from core.workloads.pods.claim_writers import refuse_second_writer
+
     target = operation.target
     await refuse_second_writer(operation.cluster, path_of(target), replicas)
     before = await scale(operation.cluster, target.kind.kind, target.namespace, target.name, replicas, uid=target.uid)
