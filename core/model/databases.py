@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from core.model.host_data import is_within
-from core.model.schema.container import Application, ClaimVolume, HostPathVolume
+from core.model.schema.container import Application, ClaimVolume
 
 Dialect = Literal["postgresql", "mysql"]
 
@@ -155,7 +155,7 @@ def _has_password(database: Database) -> bool:
 
 
 def _data_in_directory(engine: Engine, application: Application) -> str:
-    inside = (data for path, data in written_data(application).items() if is_within(path, engine.directory))
+    inside = (data for path, data in _written_data(application).items() if is_within(path, engine.directory))
     return next(inside, "")
 
 
@@ -165,18 +165,14 @@ def _data_of_program(engine: Engine, application: Application) -> str:
     runs_server = first.startswith("-") or first.rpartition("/")[2] in _SERVERS
     if program_of(application.image) not in engine.programs or not runs_server:
         return ""
-    written = written_data(application)
+    written = _written_data(application)
     around = (data for path, data in written.items() if is_within(engine.directory, path))
     return next(around, "") or next(iter(written.values()), "")
 
 
-def written_data(application: Application) -> dict[str, str]:
-    """The claims and host paths that an application may write to, by their paths in the container."""
-    return {
-        path: volume.claim if isinstance(volume, ClaimVolume) else volume.path
-        for path, volume in sorted(application.volumes.items())
-        if isinstance(volume, ClaimVolume | HostPathVolume) and not volume.read_only
-    }
+def _written_data(application: Application) -> dict[str, str]:
+    volumes = sorted(application.writable_volumes.items())
+    return {path: volume.claim if isinstance(volume, ClaimVolume) else volume.path for path, volume in volumes}
 
 
 def program_of(image: str) -> str:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import base64
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -22,11 +21,11 @@ from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import apply_owned, labels_of
 from core.workloads.pods.plain_secrets import plain_secret_name
 from core.workloads.pods.plan_summary import pod_spec
-from core.workloads.pods.rendering import API_VERSIONS, RESOURCES, file_key, secret_name
+from core.workloads.pods.rendering import file_key, secret_name
 from core.workloads.pods.replacing.previous import as_manifest
 from core.workloads.pods.replacing.replicas import Replicas
 from core.workloads.pods.rollout import active_pods
-from core.workloads.pods.workload import Workload, remove_workload
+from core.workloads.pods.workload import Workload, own_workloads, remove_workload
 from core.workloads.variables import is_file
 
 _UNREAD = "gondolier.io/unread"
@@ -54,13 +53,7 @@ class InPods:
         return Loss("volume" if is_file(data) else "claim", f"{place}:{aspect}", text)
 
     async def installed(self) -> Sequence[Installed]:
-        lists = await asyncio.gather(*map(self._workloads, API_VERSIONS))
-        return [each for workloads in lists for workload in workloads for each in _applications(workload)]
-
-    async def _workloads(self, kind: str) -> list[Object]:
-        selector = self.context.tenant.pod_selector + ",!pod-template-hash" * (kind == "Pod")
-        rows = await self.context.lists.rows(self.context.path(API_VERSIONS[kind], RESOURCES[kind]), dict, selector)
-        return [row | {"kind": kind} for row in rows if not row["metadata"].get("ownerReferences")]
+        return [each for workload in await own_workloads(self.context) for each in _applications(workload)]
 
     async def secrets(self, installed: Installed) -> Mapping[str, str]:
         secret = await self._secret(pod := installed.unit[0], secret_name(pod, installed.name))

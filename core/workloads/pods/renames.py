@@ -22,8 +22,9 @@ from core.workloads.pods.claim_writers import written_by_spec
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.pinning import with_pins
 from core.workloads.pods.plan_summary import pod_spec
-from core.workloads.pods.rendering import API_VERSIONS, RESOURCES, workload_manifest
+from core.workloads.pods.rendering import API_VERSIONS, workload_manifest
 from core.workloads.pods.rollout import active_pods
+from core.workloads.pods.workload import own_workloads
 from core.workloads.versions.renames import has_image_of, own_data, predecessors
 
 
@@ -68,17 +69,11 @@ async def pull_beside(context: WorkloadContext, running: str, pod: KubernetesPod
 
 async def _arriving_and_leaving(context: WorkloadContext) -> tuple[list[KubernetesPod], dict[str, Object]]:
     """The declared pods that have no workload, and by name the workloads that nothing declares."""
-    lists = await asyncio.gather(*(_workloads(context, kind) for kind in API_VERSIONS)) if context.exists() else ()
-    live = {workload["metadata"]["name"]: workload for workloads in lists for workload in workloads}
+    workloads = await own_workloads(context) if context.exists() else ()
+    live = {workload["metadata"]["name"]: workload for workload in workloads}
     declared = {pod.name for pod in context.pods}
     leaving = {name: each for name, each in live.items() if name not in declared and not _is_taken_over(context, each)}
     return [pod for pod in context.pods if pod.name not in live], leaving
-
-
-async def _workloads(context: WorkloadContext, kind: str) -> list[Object]:
-    labels = context.tenant.pod_selector + ",!pod-template-hash" * (kind == "Pod")
-    listed = await context.lists.rows(context.path(API_VERSIONS[kind], RESOURCES[kind]), dict, labels)
-    return [each | {"kind": kind} for each in listed if not each["metadata"].get("ownerReferences")]
 
 
 def _is_taken_over(context: WorkloadContext, workload: Object) -> bool:

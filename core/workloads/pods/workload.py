@@ -52,6 +52,17 @@ def workload_path(kind: str, namespace: str, name: str) -> str:
     return paths.item(API_VERSIONS[kind], RESOURCES[kind], namespace, name)
 
 
+async def own_workloads(context: WorkloadContext) -> list[Object]:
+    """The workloads of all pods that Gondolier has deployed for this environment, each with its kind."""
+
+    async def of_kind(kind: str) -> list[Object]:
+        labels = context.tenant.pod_selector + ",!pod-template-hash" * (kind == "Pod")
+        rows = await context.lists.rows(context.path(API_VERSIONS[kind], RESOURCES[kind]), dict, labels)
+        return [row | {"kind": kind} for row in rows if not row["metadata"].get("ownerReferences")]
+
+    return [workload for workloads in await asyncio.gather(*map(of_kind, API_VERSIONS)) for workload in workloads]
+
+
 class Workload:
     """Probe and apply of a pod's Deployment, ReplicationController or bare Pod.
 
