@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from copy import deepcopy
+from hashlib import sha256
 from typing import Any
 
+from core.kube.rows import NodeRow
 from core.model.host_data import is_system_path
 from core.model.schema.container import HostPathVolume
 from core.model.schema.pod import KubernetesPod
@@ -13,6 +15,7 @@ from core.model.schema.scope import Scope
 from core.workloads.pods.plan_summary import pod_spec
 from core.workloads.tenant import Tenant
 
+_PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution"
 _DELAY_SECONDS = 2
 _SHUTDOWN_DELAY = {"preStop": {"sleep": {"seconds": _DELAY_SECONDS}}}
 """Gateways learn that a pod is terminating no earlier than its kubelet does, so it must keep serving briefly."""
@@ -47,7 +50,7 @@ def with_scheduling_rules(spec: dict[str, Any], pod: KubernetesPod, tenant: Tena
         spec = spec | {"containers": [container | {"lifecycle": _SHUTDOWN_DELAY} for container in spec["containers"]]}
     spread = {
         "topologySpreadConstraints": [nodes],
-        "affinity": {"podAntiAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [zones]}},
+        "affinity": {"podAntiAffinity": {_PREFERRED: [zones]}},
     }
     return spec if "affinity" in spec else spec | spread
 
@@ -63,23 +66,33 @@ def on_one_machine(pod: KubernetesPod, tenant: Tenant) -> dict[str, Any]:
     return {"podAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
 
 
-def has_host_data(pod: KubernetesPod) -> bool:
-    """Whether the pod writes data to a host path, which is another directory on each node."""
+def host_data(pod: KubernetesPod) -> list[str]:
+    """The host paths to which the pod writes data; each node has other directories there."""
     volumes = (volume for application in pod.applications for volume in application.writable_volumes.values())
-    return any(isinstance(volume, HostPathVolume) and not is_system_path(volume.path) for volume in volumes)
+    return sorted(each.path for each in volumes if isinstance(each, HostPathVolume) and not is_system_path(each.path))
 
 
-def near_its_data(workload: dict[str, Any], live: dict[str, Any] | None, nodes: Iterable[str]) -> dict[str, Any]:
-    """The workload with a preference for the nodes of its replicas; if none runs, with that of the `live` one.
+def first_home(path: str, nodes: Iterable[NodeRow]) -> list[str]:
+    """A node for the first version of a pod with this host path, if any takes pods; other paths get other nodes."""
+    names = [node.metadata.name for node in nodes if not node.spec.taints]
+    return sorted(names, key=lambda name: sha256(f"{name}:{path}".encode()).digest())[:1]
+
+
+def preferred_nodes(workload: dict[str, Any]) -> list[str]:
+    """The nodes that `near_its_data` has given a workload."""
+    terms = pod_spec(workload).get("affinity", {}).get("nodeAffinity", {}).get(_PREFERRED, ())
+    return [name for term in terms for field in term["preference"].get("matchFields", ()) for name in field["values"]]
+
+
+def near_its_data(workload: dict[str, Any], nodes: Collection[str]) -> dict[str, Any]:
+    """The workload with a preference for these nodes.
 
     It is only a preference, because a drain waits until the replicas run elsewhere.
     """
-    workload, names = deepcopy(workload), sorted(set(filter(None, nodes)))
-    terms = [{"matchFields": [{"key": "metadata.name", "operator": "In", "values": [name]}]} for name in names]
-    preferred = [{"weight": 100, "preference": term} for term in terms]
-    former = pod_spec(live or {}).get("affinity", {}).get("nodeAffinity")
-    if affinity := {"preferredDuringSchedulingIgnoredDuringExecution": preferred} if preferred else former:
-        pod_spec(workload).setdefault("affinity", {})["nodeAffinity"] = affinity
+    workload = deepcopy(workload)
+    terms = [{"matchFields": [{"key": "metadata.name", "operator": "In", "values": [name]}]} for name in sorted(nodes)]
+    if preferred := [{"weight": 100, "preference": term} for term in terms]:
+        pod_spec(workload).setdefault("affinity", {})["nodeAffinity"] = {_PREFERRED: preferred}
     return workload
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from functools import partial
 from typing import Any
 
@@ -13,7 +13,7 @@ from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
 from core.kube.client.waiting import wait_until_deleted
 from core.kube.operations.scale import scale
-from core.kube.rows import DIGEST, AnyRow, PodRow
+from core.kube.rows import DIGEST, AnyRow, NodeRow, PodRow
 from core.model.schema.pod import KubernetesPod
 from core.support.deadlines import awaiting_turn
 from core.support.errors import Transient, Unknown
@@ -34,7 +34,7 @@ from core.workloads.pods.plan_summary import changed_values, summarise_object
 from core.workloads.pods.process_settings import DEFAULT_GRACE_PERIOD
 from core.workloads.pods.rendering import API_VERSIONS, RECREATE, RESOURCES, Manifest, digest_of, workload_manifest
 from core.workloads.pods.rollout import active_pods
-from core.workloads.pods.scheduling import has_host_data, near_its_data
+from core.workloads.pods.scheduling import first_home, host_data, near_its_data, preferred_nodes
 from core.workloads.tenant import ID, MANAGED_BY, MANAGER
 
 _DELETION_MARGIN = 60.0
@@ -163,13 +163,21 @@ class Workload:
         cluster, live = await self._context.cluster(), await self.live()
         if desired is not None and _needs_new_template(desired, live.get(desired["kind"])):
             desired = await self.completed(desired, report)
-            if has_host_data(self._pod):
-                nodes = [replica.spec.node_name for replica in await self.replicas()]
-                desired = near_its_data(desired, live.get(desired["kind"]), nodes)
+            desired = near_its_data(desired, await self._nodes_with_data([desired, *live.values()]))
         for kind in [live_kind for live_kind in live if not desired or live_kind != desired["kind"]]:
             await _remove(cluster, kind, live[kind], report)
         if desired is not None:
             await self._update(cluster, desired, live.get(desired["kind"]), report)
+
+    async def _nodes_with_data(self, versions: Sequence[Object]) -> Collection[str]:
+        """Where the pod's host paths have their data, or will have it. A shared cluster may not list its nodes."""
+        if not (directories := host_data(self._pod)):
+            return ()
+        running = {replica.spec.node_name for replica in await self.replicas()} - {""}
+        nodes = running or {name for version in versions for name in preferred_nodes(version)}
+        if nodes or self._context.tenant.is_shared:
+            return nodes
+        return first_home(directories[0], await self._context.lists.rows(paths.collection("v1", "nodes"), NodeRow))
 
     def desired(self, live: Mapping[str, Object], *, generate: bool) -> Manifest | None:
         """The declared workload, with as many replicas as its autoscaler has chosen."""

@@ -95,6 +95,11 @@ def writer(name: str, volume: Part, colour: str = "blue", **fields: Any) -> Part
     return {key: value for key, value in declared.items() if key != "replicas"} | fields
 
 
+async def nodes_of(lab: Applications, name: str) -> set[str]:
+    async with lab.cluster() as cluster:
+        return {row.spec.node_name for row in await cluster.list(paths.pods("default"), PodRow, labels=f"id={name}")}
+
+
 async def test_a_writable_host_path_has_one_writer(lab: Applications) -> None:
     await lab.deployed_as(document(CLUSTER, writer("files", FOLDER)))
     deployment = await lab.object("apps/v1", "deployments", "files")
@@ -112,9 +117,7 @@ async def test_replicas_that_share_a_volume_roll_on_one_machine(lab: Application
     assert "pod uploads stopped" not in lab.report.texts
     deployment = await lab.object("apps/v1", "deployments", "uploads")
     assert deployment and deployment["spec"]["strategy"]["type"] == "RollingUpdate"
-    async with lab.cluster() as cluster:
-        replicas = await cluster.list(paths.pods("default"), PodRow, labels="id=uploads")
-    assert len({replica.spec.node_name for replica in replicas}) == 1
+    assert len(await nodes_of(lab, "uploads")) == 1
     await lab.deployed_as(document(CLUSTER))
 
 
@@ -134,3 +137,17 @@ async def test_a_container_with_a_shared_volume_is_replaced_beside_the_old_one(l
     assert "application new: the new version is tried out beside the running one, which keeps the clients" in (
         lab.report.texts
     )
+
+
+async def test_a_pod_stays_on_the_node_with_its_host_path(lab: Applications) -> None:
+    """The scheduler would choose the new worker, which is idle."""
+    await lab.deployed_as(document(CLUSTER, writer("files", FOLDER), pod("busy", application("web"), replicas=3)))
+    larger = CLUSTER | {"workers": {"count": 2, "max": 2}}
+    await lab.deployed_as(document(larger, writer("files", FOLDER), pod("busy", application("web"), replicas=3)))
+    assert (await lab.act("files", "recreate-pod")).good
+    assert await nodes_of(lab, "files") == {"kube-2"}
+    for name, colour in (("files", "red"), ("renamed", "red")):
+        await lab.deployed_as(
+            document(larger, writer(name, FOLDER, colour), pod("busy", application("web"), replicas=3))
+        )
+        assert await nodes_of(lab, name) == {"kube-2"}

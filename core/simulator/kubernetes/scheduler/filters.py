@@ -73,6 +73,13 @@ def _check_volumes(pod: Candidate, node_info: NodeInfo, nodes: Mapping[str, Node
     return "" if reachable else "node(s) didn't match PersistentVolume's node affinity"
 
 
+def preference_for(pod: Candidate, node_info: NodeInfo) -> int:
+    """The sum of the weights of the pod's preferred node affinities that the node matches."""
+    affinity = (pod.spec.get("affinity") or {}).get("nodeAffinity") or {}
+    terms = affinity.get("preferredDuringSchedulingIgnoredDuringExecution") or ()
+    return sum(term["weight"] for term in terms if _matches_term(term["preference"], _node(node_info)))
+
+
 def _matches_term(term: Object, node: NodeRow) -> bool:
     fields = {"metadata.name": node.name}
     fields_match = all(_matches_expression(expression, fields) for expression in term.get("matchFields") or ())

@@ -6,7 +6,13 @@ from collections import Counter
 from collections.abc import Iterable, Mapping
 
 from core.simulator.kubernetes.pods import PodRow
-from core.simulator.kubernetes.scheduler.filters import Candidate, count_by_domain, filter_node, topology_domain
+from core.simulator.kubernetes.scheduler.filters import (
+    Candidate,
+    count_by_domain,
+    filter_node,
+    preference_for,
+    topology_domain,
+)
 from core.simulator.kubernetes.scheduler.nodes import NodeInfo
 
 _PREEMPTION = "Preemption is not helpful for scheduling"
@@ -34,19 +40,20 @@ def explain_no_node(failures: Iterable[str]) -> str:
 
 
 class _Rank:
-    """Sorts nodes for a pod: even topology spread first, then few pods of the same owner, then low utilization."""
+    """Sorts nodes for a pod by its preference, even topology spread, few pods of its owner, and low utilization."""
 
     def __init__(self, pod: Candidate, nodes: Mapping[str, NodeInfo]) -> None:
+        self._pod = pod
         self._owner_uid = _owner_uid(pod.row)
         self._nodes = nodes
         rules = pod.spec.get("topologySpreadConstraints") or ()
         self._spreads = [(constraint["topologyKey"], count_by_domain(pod, constraint, nodes)) for constraint in rules]
 
-    def __call__(self, name: str) -> tuple[int, int, float, str]:
+    def __call__(self, name: str) -> tuple[int, int, int, float, str]:
         node_info = self._nodes[name]
         spread_pods = sum(counts.get(topology_domain(node_info, key), 0) for key, counts in self._spreads)
         siblings = sum(_owner_uid(pod) == self._owner_uid for pod in node_info.pods.values()) if self._owner_uid else 0
-        return spread_pods, siblings, _utilization(node_info), name
+        return -preference_for(self._pod, node_info), spread_pods, siblings, _utilization(node_info), name
 
 
 def _owner_uid(pod: PodRow) -> str:

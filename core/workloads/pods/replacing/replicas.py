@@ -33,6 +33,7 @@ from core.workloads.pods.replacing.previous import PreviousObjects
 from core.workloads.pods.replacing.volumes import pod_volumes
 from core.workloads.pods.replacing.watching import MAX_RESTARTS, NewReplicas, new_watch
 from core.workloads.pods.rollout import active_pods, deployment_rollout, is_outdated, pods_rollout
+from core.workloads.pods.scheduling import host_data, near_its_data, preferred_nodes
 from core.workloads.pods.workload import Workload, remove_workload, workload_path
 from core.workloads.versions.copies import Volume
 from core.workloads.versions.instances import Installed
@@ -110,6 +111,8 @@ class Replicas:
         digest, is_beside = _digest(desired), live is not None and self._runs_beside(live)
         if live is not None and live["kind"] == _CONTROLLER and not is_beside and _digest(live) != digest:
             await self.stop(report)
+        if live is None and host_data(self._pod) and (kept := await self._previous.read()):
+            desired = near_its_data(desired, preferred_nodes(kept[0]))
         try:
             await self._workload.install(self._on_trial(desired, is_beside=is_beside), report)
         except Refusal as refusal:
