@@ -6,8 +6,6 @@ import asyncio
 import json
 from pathlib import Path
 
-import pytest
-
 from core.cluster.etcd.quorum_recovery import _SCRIPT
 from core.cluster.etcd.restore_request import REVISION_BUMP, Restore
 from core.cluster.etcd.snapshots import SNAPSHOT_PATH
@@ -51,7 +49,6 @@ class Left(RealMembers):
         return text.replace("systemctl", "true")
 
 
-@pytest.mark.timeout(120)
 async def test_the_state_of_the_last_member_is_saved_and_restored(tmp_path: Path) -> None:
     members, peer = Left(tmp_path), f"https://{ADDRESSES['a']}:2380"
     try:

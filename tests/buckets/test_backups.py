@@ -17,7 +17,7 @@ from tests.server.conftest import DOCUMENT
 from tests.server.serving import LAB, Server, metric, serving, until
 from tests.simulator.home import Home, home_at
 
-pytestmark = [needs_store, pytest.mark.usefixtures("store"), pytest.mark.timeout(300)]
+pytestmark = [needs_store, pytest.mark.usefixtures("store")]
 
 URL = f"s3://{BUCKET}"
 

@@ -14,8 +14,6 @@ from tests.simulator.volumes.operated import Operated, operated
 SAMPLE = str(Path(__file__).with_name("host-paths") / "lab.backup")
 """A Docker host whose container `store` has "row" in the volume at /data, and "photo" in the host path at /uploads."""
 
-pytestmark = pytest.mark.timeout(300)
-
 
 @pytest.fixture(scope="module")
 def released(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:

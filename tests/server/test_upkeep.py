@@ -43,7 +43,6 @@ def configure(server: Server, directory: Path, url: str) -> None:
     server.configure(SETTINGS.format(url=url, directory=directory))
 
 
-@pytest.mark.timeout(300)
 def test_a_missed_night_is_made_up_and_drift_is_reported(server: Server, admin: Api, tmp_path: Path) -> None:
     events: list[Any] = []
     service, drift = "//clusters/lab/alpha/api/v1/namespaces/default/services/web-site", {"gondolier.io/declared": "0"}

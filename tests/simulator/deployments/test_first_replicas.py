@@ -14,8 +14,6 @@ from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, application, document, pod, port
 from tests.simulator.kubernetes.builders import template
 
-pytestmark = pytest.mark.timeout(300)
-
 RAW = {
     "apiVersion": "apps/v1",
     "kind": "Deployment",

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
-
 from core.api.status import Impact
 from core.kube.client import paths
 from tests.simulator.applications.conftest import Applications, home, lab
@@ -11,8 +9,6 @@ from tests.simulator.applications.documents import CLUSTER, Part, application, d
 from tests.simulator.volumes.container_shell import observed
 
 __all__ = ["home", "lab"]
-
-pytestmark = pytest.mark.timeout(300)
 
 
 def deployment(name: str, memory: str = "1Mi", **spec: object) -> Part:

@@ -15,8 +15,6 @@ from core.kube.operations.drain import cordon
 from tests.simulator.home import document
 from tests.simulator.lab import Lab, Lines, deployed, is_ready
 
-pytestmark = pytest.mark.timeout(300)
-
 TEXT = document(workers=3, gateways=2)
 NODES = ["kube-1", "kube-2", "kube-3", "kube-4", "gateway-1", "gateway-2"]
 

@@ -5,8 +5,6 @@ The tests build on each other.
 
 from __future__ import annotations
 
-import pytest
-
 from core.api.status import Impact
 from tests.simulator.applications.conftest import Applications, home, lab
 from tests.simulator.applications.documents import CLUSTER, Part, application, document, pod, port
@@ -14,7 +12,6 @@ from tests.simulator.volumes.container_shell import in_pod
 
 __all__ = ["home", "lab"]
 
-pytestmark = pytest.mark.timeout(300)
 
 LEDGER = pod(
     "db", application("main", image="redis:8", volumes={"/data": {"kind": "claim", "claim": "ledger", "size": "1Gi"}})

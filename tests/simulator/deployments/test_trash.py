@@ -15,8 +15,6 @@ from core.support.errors import Refusal
 from tests.simulator.home import document
 from tests.simulator.lab import Lab, Lines, is_ready
 
-pytestmark = pytest.mark.timeout(300)
-
 DOCUMENT = document(workers=1, gateways=1, replicas=1)
 CUT = "".join(DOCUMENT.splitlines(keepends=True)[:2])
 SECRETS = "/api/v1/namespaces/default/secrets"

@@ -17,8 +17,6 @@ from core.support.errors import Refusal
 from tests.simulator.admin_lab import AdminLab
 from tests.simulator.lab import Lines, deployed
 
-pytestmark = pytest.mark.timeout(300)
-
 PODS = "/api/v1/namespaces/default/pods"
 BUDGETS = "/apis/policy/v1/namespaces/default/poddisruptionbudgets"
 OLD, NEW = (version_table().versions(minor)["kubernetes"] for minor in ("1.35", "1.36"))

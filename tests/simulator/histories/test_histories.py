@@ -82,7 +82,7 @@ def try_histories(begin: Begin, part: str, histories: int, steps: int) -> None:
     run_state_machine_as_test(seeded, settings=chosen)  # type: ignore[arg-type]
 
 
-@pytest.mark.timeout(1800)
+@pytest.mark.timeout(900)
 def test_some_histories(begin: Begin) -> None:
     try_histories(begin, "some", histories=3, steps=6)
 

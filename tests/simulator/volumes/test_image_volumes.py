@@ -29,8 +29,6 @@ from tests.simulator.volumes.container_shell import in_container, in_pod, observ
 DATA = "/var/lib/postgresql/data"
 DOCUMENT = document(CLUSTER, host())
 
-pytestmark = pytest.mark.timeout(300)
-
 
 def database(name: str, path: str = "", **fields: Any) -> Part:
     """PostgreSQL, with a claim at a path if there is one."""

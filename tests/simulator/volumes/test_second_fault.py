@@ -18,8 +18,6 @@ from tests.simulator.volumes.moving_claims import DOCUMENT, crashing, deploy_wit
 
 __all__ = ["DOCUMENT", "crashing"]
 
-pytestmark = pytest.mark.timeout(240)
-
 
 async def _ids(lab: CrashLab) -> dict[str, str]:
     return {machine.name: machine.id for machine in await lab.seen()}
