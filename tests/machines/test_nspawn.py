@@ -142,13 +142,15 @@ async def test_a_machine_keeps_files_and_address_over_reboot_stop_and_start(box:
     assert not second.startswith(first)
 
 
-async def test_a_machine_that_reboots_itself_comes_back(box: Box) -> None:
+async def test_a_machine_that_reboots_itself_comes_back_without_its_cgroups(box: Box) -> None:
     machine = await box.cloud().create(box.spec("kube-1"), box.report)
     first = await box.ssh(machine, "cat /proc/sys/kernel/random/boot_id")
+    await box.ssh(machine, "mkdir -p $(ls -d /sys/fs/cgroup/memory || echo /sys/fs/cgroup)/kubepods/pod")
     # The connection ends with the reboot; the boot id is compared afterwards.
     with pytest.raises(AssertionError):
         await box.ssh(machine, "systemctl reboot; sleep 60")
     assert await box.ssh(machine, "cat /proc/sys/kernel/random/boot_id") != first
+    assert await box.ssh(machine, "find /sys/fs/cgroup -name kubepods") == ""
 
 
 async def test_a_machine_outlives_the_process_that_made_it(box: Box) -> None:

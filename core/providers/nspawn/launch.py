@@ -22,9 +22,16 @@ _REBOOT_STATUS = "133"
 # here, as whoever controls the machine is root on the host anyway.
 _ENVIRONMENT = {"SYSTEMD_NSPAWN_API_VFS_WRITABLE": "1", "SYSTEMD_SECCOMP": "0"}
 
+# A boot begins without the cgroups of the last one, as on a real machine. A kubelet would wait 3 s for the container
+# of each before it starts any pod (cadvisor, container/containerd/handler.go, the retries of `TaskPid`).
 _JOIN = """\
 IFS=:
-join() { for group in $1; do echo 0 > "$group/cgroup.procs" || exit 1; done; }
+join() {
+    for group in $1; do
+        find "$group" -mindepth 1 -type d -delete
+        echo 0 > "$group/cgroup.procs" || exit 1
+    done
+}
 """
 _RUN_ONCE = f"""\
 {_JOIN}
