@@ -58,11 +58,21 @@ class InDatabase:
         return Change("update", f"password of user {login.user} in {self._server.title}", secret=True)
 
     async def losses(self) -> Sequence[Loss]:
-        if self._record.settled is None and not self._is_new and await self._given() == self._server.logins():
-            # An earlier release has installed it like this, so this run breaks nothing.
+        if self._record.settled is None and not self._is_new and await self._is_as_found():
             return []
         obstacles = self._given_up or await self._obstacles()
         return [self._loss(login, answer) for login, answer in obstacles.items() if self._is_loss(login, answer)]
+
+    async def _is_as_found(self) -> bool:
+        """Whether a database of which this home has no record has nothing to lose by the document's passwords.
+
+        An earlier release may have installed it with them. Or its cluster cannot be asked, as one that is being taken
+        over; then the run checks again before it changes a password.
+        """
+        try:
+            return await self._given() == self._server.logins()
+        except Trouble:
+            return True
 
     def _is_loss(self, login: Login, answer: Answer) -> bool:
         """Without an answer, there is reason to doubt only a password that has changed, or whose data has."""
