@@ -31,7 +31,6 @@ def database(name: str, path: str = "", **fields: Any) -> Part:
         "name": name,
         "image": "postgres:17",
         "env": {"POSTGRES_PASSWORD": "sesame"} | fields.pop("env", {}),
-        "files": {"/etc/motd": f"{name}\n"},
         "ports": [{"port": 5432, "scope": "public", "published": PORTS[name]}],
         "volumes": {path: {"kind": "claim", "claim": name, "size": "1Gi"}} if path else {},
         "probe": {"kind": "command", "command": ["pg_isready", "-U", "postgres", "-h", "127.0.0.1"], "period": 1},
@@ -41,7 +40,8 @@ def database(name: str, path: str = "", **fields: Any) -> Part:
 
 
 def above(name: str, **fields: Any) -> Part:
-    return database(name, "/var/lib/postgresql", **fields)
+    """Its file moves into a Secret, which makes a new version; that would be refused for `bare`."""
+    return database(name, "/var/lib/postgresql", files={"/etc/motd": f"{name}\n"}, **fields)
 
 
 @dataclass
