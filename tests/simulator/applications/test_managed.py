@@ -13,7 +13,7 @@ from tests.simulator.applications.documents import CLUSTER, application, documen
 
 DOCUMENT = document(
     CLUSTER,
-    pod("deployed", application("site", port(80)), {"name": "cache", "catalogue": "redis"}, replicas=2),
+    pod("deployed", application("site", port(80)), application("cache", port(6379)), replicas=2),
     pod("controlled", application("site", port(80, "internal")), replicas=2, workload="ReplicationController"),
     pod("controlled-2", application("site", port(80, "internal"))),
     pod("bare", application("site", port(80, "internal")), replicas=0),
