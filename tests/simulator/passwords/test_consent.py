@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from core.simulator.kubernetes.kubelet.databases import ACCOUNTS
-from tests.simulator.passwords.shop import FIRST, MARIADB, MONGO, POSTGRES, SECOND, THIRD, Shop, deployed
+from tests.simulator.passwords.shop import FIRST, MARIADB, MONGO, POSTGRES, SECOND, THIRD, Engine, Shop, deployed
 from tests.simulator.volumes.one_volume import run
 
 pytestmark = pytest.mark.timeout(400)
@@ -52,17 +52,28 @@ def test_a_former_password_in_a_url_and_data_that_is_left_behind(home: Path) -> 
     assert renamed.plan() == []
 
 
+def set_by_hand(shop: Shop, engine: Engine, password: str) -> None:
+    accounts = json.dumps({engine.user: hashlib.sha256(password.encode()).hexdigest()})
+    for place in ("db", "box/db"):
+        shop.see(place, f"echo {shlex.quote(accounts)} > {engine.directory}/{ACCOUNTS}")
+
+
 def test_a_database_that_accepts_no_known_password(home: Path) -> None:
     shop = deployed(home, MARIADB)
-    run(home, "backup", "lab", home / "lab.backup", "--volumes")
+    set_by_hand(shop, MARIADB, THIRD)
     shop.set_password(SECOND)
-    shop = shop.but(db={"name": "sql"})
-    shutil.rmtree(home / "keys/lab/secrets/of.data/known")
-    assert "accepts no password that is known here" in shop.up(code=1)
-    assert shop.logins() == [FIRST] * 2
     assert shop.losses() == names(MARIADB.variable)
+    assert "accepts no password that is known here" in shop.up(code=1)
     shop.up(*names(MARIADB.variable))
     assert shop.plan() == []
+
+
+def test_a_renamed_database_is_opened_with_the_password_of_its_former_container(home: Path) -> None:
+    shop = deployed(home, MARIADB)
+    shop.set_password(SECOND)
+    shutil.rmtree(home / "keys/lab/secrets/of.data/known")
+    (renamed := shop.but(db={"name": "sql"})).up()
+    assert renamed.logins() == [SECOND] * 2
 
 
 def test_a_restore_ends_the_offer_of_a_copy_with_another_generated_password(home: Path) -> None:
@@ -93,10 +104,8 @@ def test_a_roll_back_of_a_client_to_the_file_with_a_former_password(home: Path) 
 
 
 def test_a_password_that_was_set_by_hand(home: Path) -> None:
-    shop, file = deployed(home, POSTGRES), f"{POSTGRES.directory}/{ACCOUNTS}"
-    accounts = json.dumps({POSTGRES.user: hashlib.sha256(THIRD.encode()).hexdigest()})
-    for place in ("db", "box/db"):
-        shop.see(place, f"echo {shlex.quote(accounts)} > {file}")
+    shop = deployed(home, POSTGRES)
+    set_by_hand(shop, POSTGRES, THIRD)
     assert "is not the document's" in shop.up(code=1)
     assert shop.logins() == [f"{FIRST} is denied"] * 2
     shop.up(*names(POSTGRES.variable))
