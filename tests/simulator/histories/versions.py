@@ -68,10 +68,18 @@ def roll_back_and_deploy(operator: Operator, kind: str, edit: str | None, kill_a
     result = operator.roll_back_version(_name(operator, kind), ROLLBACK, kill_at)
     assert result.code in (0, KILLED), result.output
     if result.code == KILLED:
-        assert operator.perform("deploy", "lab").code == 0
+        _finish_roll_back(operator, kind)
     outcomes = [shipped | {kind: before[kind]}, *([shipped] if result.code == KILLED else [])]
     assert (databases := running_databases(operator.sandbox)) in outcomes, (databases, outcomes)
     operator.use_data()
+
+
+def _finish_roll_back(operator: Operator, kind: str) -> None:
+    """An application that the killed run had not stopped may have written since, so that loss needs its name again."""
+    resumed, accepting = operator.perform("deploy", "lab"), ("--accept-loss", DATA[kind].name)
+    if resumed.code and f"goes back to its copy – deploy with `{' '.join(accepting)}`" in resumed.output:
+        resumed = operator.run("deploy", "lab", *accepting)
+    assert resumed.code == 0, resumed.output
 
 
 def restart_after_tags_have_moved(operator: Operator, kind: str, choice: int) -> None:
