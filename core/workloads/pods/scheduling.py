@@ -72,8 +72,8 @@ def host_data(pod: KubernetesPod) -> list[str]:
     return sorted(each.path for each in volumes if isinstance(each, HostPathVolume) and not is_system_path(each.path))
 
 
-def first_home(path: str, nodes: Iterable[NodeRow]) -> list[str]:
-    """A node for the first version of a pod with this host path, if any takes pods; other paths get other nodes."""
+def initial_nodes(path: str, nodes: Iterable[NodeRow]) -> list[str]:
+    """At most one untainted node for the first version of a pod; a hash of its host path spreads such pods."""
     names = [node.metadata.name for node in nodes if not node.spec.taints]
     return sorted(names, key=lambda name: sha256(f"{name}:{path}".encode()).digest())[:1]
 

@@ -34,7 +34,7 @@ from core.workloads.pods.plan_summary import changed_values, summarise_object
 from core.workloads.pods.process_settings import DEFAULT_GRACE_PERIOD
 from core.workloads.pods.rendering import API_VERSIONS, RECREATE, RESOURCES, Manifest, digest_of, workload_manifest
 from core.workloads.pods.rollout import active_pods
-from core.workloads.pods.scheduling import first_home, host_data, near_its_data, preferred_nodes
+from core.workloads.pods.scheduling import host_data, initial_nodes, near_its_data, preferred_nodes
 from core.workloads.tenant import ID, MANAGED_BY, MANAGER
 
 _DELETION_MARGIN = 60.0
@@ -177,7 +177,7 @@ class Workload:
         nodes = running or {name for version in versions for name in preferred_nodes(version)}
         if nodes or self._context.tenant.is_shared:
             return nodes
-        return first_home(directories[0], await self._context.lists.rows(paths.collection("v1", "nodes"), NodeRow))
+        return initial_nodes(directories[0], await self._context.lists.rows(paths.collection("v1", "nodes"), NodeRow))
 
     def desired(self, live: Mapping[str, Object], *, generate: bool) -> Manifest | None:
         """The declared workload, with as many replicas as its autoscaler has chosen."""
