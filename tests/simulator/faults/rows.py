@@ -280,7 +280,7 @@ ROWS: tuple[Row, ...] = (
         "waited for, probed, gone on; units are enabled before they are started",
         (
             MACHINES + "a_machine_that_reboots_in_the_middle_is_waited_for",
-            "machines/test_nspawn.py::test_a_machine_that_reboots_itself_comes_back",
+            "machines/test_nspawn.py::test_a_machine_that_reboots_itself_comes_back_without_its_cgroups",
             UNIT + "difference.py::test_a_missing_machine_gets_everything_in_the_order_of_application",
         ),
     ),
