@@ -13,7 +13,7 @@ import yaml
 
 from tests.object_store import BUCKET, ObjectStore, backups_field
 from tests.simulator.histories.canaries import FILES, LEDGER, UPLOADS, Canary, exchange
-from tests.simulator.histories.documents import RELEASE, Object, first_document
+from tests.simulator.histories.documents import RELEASE, Object, first_document, generate_passwords
 from tests.simulator.histories.sandbox import Sandbox
 from tests.simulator.home import Home, home_at
 
@@ -62,7 +62,7 @@ def computer_at(directory: Path) -> Iterator[Computer]:
 
 def scheduled_document(store: ObjectStore, folder: str, secrets: Path) -> Object:
     """A cluster with two claims and a Docker host with a volume and a host path; its files are put into `secrets`."""
-    document = first_document()
+    generate_passwords(document := first_document())
     document["components"] = [part for part in document["components"] if part["kind"] != RELEASE]
     del document["components"][0]["pools"]
     return document | {"backups": backups_field(store, f"s3://{BUCKET}/{folder}", secrets, PASSPHRASE)}

@@ -117,6 +117,12 @@ def _databases(document: Object) -> list[Object]:
     return [each for kind in (POD, HOST) for each in component(document, kind).get("applications", ())]
 
 
+def generate_passwords(document: Object) -> None:
+    """For operators who have no variable with the secret."""
+    for application in _databases(document):
+        application["env"][PASSWORD] = dict(_GENERATED)
+
+
 def _switch_passwords(document: Object) -> None:
     for application in _databases(document):
         application["env"][PASSWORD] = dict(_GENERATED if application["env"][PASSWORD] == _SECRET else _SECRET)
