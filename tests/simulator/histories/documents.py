@@ -118,7 +118,7 @@ def _databases(document: Object) -> list[Object]:
 
 
 def generate_passwords(document: Object) -> None:
-    """For operators who have no variable with the secret."""
+    """Give each database a generated password, so that no environment variable is needed."""
     for application in _databases(document):
         application["env"][PASSWORD] = dict(_GENERATED)
 
