@@ -10,15 +10,12 @@ import asyncio
 import os
 import signal
 import sys
-from collections.abc import Collection, Sequence
 from typing import IO
 
 import msgspec
 
 from core.api.home.foreground import Outcome
-from core.api.home.losses import Loss
 from core.api.home.orders import DEPLOY, Order
-from core.api.home.prompts import Prompts
 from core.backend import Backend
 from core.backend.runs.orders import COMMANDS
 from core.backend.runs.process import PrintedLine
@@ -61,18 +58,13 @@ async def _run(environment: str, caller: str, order: Order, printer: PlainPrinte
 
 
 async def _run_command(environment: str, caller: str, order: Order, printer: PlainPrinter) -> Ending:
-    # Passing prompts makes the run behave as at a terminal: it causes no loss that was not accepted.
-    async with open_for_command(Prompts(_refuse_secret, _accept_nothing), caller=caller) as backend:
+    async with open_for_command(_refuse_secret, caller=caller) as backend:
         work = COMMANDS[order.action](backend, environment, order, printer)
         return await _runner().run(work, backend.foreground.cancel)
 
 
 async def _refuse_secret(question: str) -> str:
     raise Refusal(f"a run of the console cannot ask `{question.strip()}`", fix="add the key to your SSH agent")
-
-
-async def _accept_nothing(losses: Sequence[Loss]) -> Collection[str]:
-    return ()
 
 
 def _runner() -> Runner:

@@ -13,17 +13,17 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from core.api.backend import BackendApi, ConsoleApi
     from core.api.home.index import IndexApi
-    from core.api.home.prompts import Prompts
+    from core.api.home.prompts import AskSecret
     from core.api.team.interface import LoginApi
     from core.backend import Backend
     from core.remote.backend import TeamBackend
 
 
 def open_for_command(
-    prompts: Prompts | None, *, local: bool = False, caller: str | None = None
+    ask_secret: AskSecret | None, *, local: bool = False, caller: str | None = None
 ) -> AbstractAsyncContextManager[BackendApi]:
     """Open the backend for one command; with `local`, it uses no server."""
-    return _backend_class(local=local).open(caller, prompts)
+    return _backend_class(local=local).open(caller, ask_secret)
 
 
 def open_logins() -> LoginApi:

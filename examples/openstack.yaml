@@ -1,6 +1,6 @@
 # A cluster of four OpenStack servers, with a published web server. Change the lines marked "yours".
 environment: cloud
-protected: true                  # refuse `destroy`, and every loss that is not accepted by name
+protected: true                  # refuse `destroy` and `abandon`
 provider:
   kind: openstack
   cloud: mycloud                 # yours: the entry in clouds.yaml

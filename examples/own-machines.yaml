@@ -1,5 +1,5 @@
 environment: site
-protected: true                       # refuse `destroy`, and every loss that is not accepted by name
+protected: true                       # refuse `destroy` and `abandon`
 provider:
   kind: inventory
   machines:                           # `gondolier init --add-to` adds more

@@ -228,7 +228,7 @@ class EnvironmentStatus:
     `status` is one of "new", "pending", "deploying", "ready", "deploy failure", "deleting", "delete failure";
     `deployed` is True once it was deployed, `draft` if the draft differs from the deployed document. `taken` is the
     time of this status, in seconds since the epoch; `trouble` is a message if a part of it could not be read;
-    `paused` is true while its run is paused, `protected` while it refuses losses, `destroy` and `abandon`.
+    `paused` is true while its run is paused, `protected` while it refuses `destroy` and `abandon`.
     `server` is the URL of the server that holds it, empty for one of this home. `health` is how its components do
     now, with the `cause` unless that is "well"; `conditions` are those that belong to no component.
     """

@@ -152,7 +152,7 @@ class Backend(BaseBackend):
     def orphans(self) -> Orphans:
         from core.backend.maintenance.orphans import Orphans
 
-        return self._hosted(Orphans(self.store, self._prompts))
+        return self._hosted(Orphans(self.store, self._ask_secret))
 
     @cached_property
     def versions(self) -> Versions:
@@ -170,7 +170,7 @@ class Backend(BaseBackend):
     def records(self) -> Records:
         from core.backend.records import Records
 
-        return Records(self.store, self._prompts)
+        return Records(self.store, self._ask_secret)
 
     @cached_property
     def clusters(self) -> Clusters:

@@ -24,7 +24,7 @@ from core.support.errors import Trouble
 if TYPE_CHECKING:
     from core.api.home.documents import DocumentsApi
     from core.api.home.environments import EnvironmentsApi
-    from core.api.home.prompts import Prompts
+    from core.api.home.prompts import AskSecret
     from core.backend.access.environment_access import EnvironmentAccess
     from core.backend.proposals.service import Proposals
     from core.operations.applying import Apply
@@ -45,7 +45,7 @@ Part = TypeVar("Part")
 class BaseBackend(ABC):
     """The parts that need only an API server; a subclass adds those that need the home.
 
-    The parts that use the store run on `worker`, or without one on the loop that calls them. `prompts` are given if a
+    The parts that use the store run on `worker`, or without one on the loop that calls them. `ask_secret` is given if a
     user can be asked. `connections` replaces the connections to the clusters of environments and contexts.
     """
 
@@ -54,12 +54,12 @@ class BaseBackend(ABC):
         store: Store | None = None,
         *,
         worker: Worker | None = None,
-        prompts: Prompts | None = None,
+        ask_secret: AskSecret | None = None,
         connections: ClusterConnections | None = None,
     ) -> None:
         self.store = store or Store()
         self._worker = worker
-        self._prompts = prompts
+        self._ask_secret = ask_secret
         files = ContextFiles()
         contexts = ContextConnections(files)
         self._local_guards = self._hosted(Guards(self.store, files))
@@ -70,11 +70,11 @@ class BaseBackend(ABC):
 
     @classmethod
     @asynccontextmanager
-    async def open(cls, caller: str | None = None, prompts: Prompts | None = None) -> AsyncIterator[Self]:
+    async def open(cls, caller: str | None = None, ask_secret: AskSecret | None = None) -> AsyncIterator[Self]:
         """A backend with a worker on the home directory; `caller` defaults to the user of this process."""
         store = await asyncio.to_thread(_open_store, caller)
         try:
-            backend = cls(store, worker=Worker(), prompts=prompts)
+            backend = cls(store, worker=Worker(), ask_secret=ask_secret)
             try:
                 yield backend
             finally:

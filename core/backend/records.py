@@ -8,7 +8,7 @@ from dataclasses import replace
 from functools import partial
 
 from core.actions import Action, Selection, action, guardrails
-from core.api.home.prompts import Prompts
+from core.api.home.prompts import AskSecret
 from core.api.status import EnvironmentStatus
 from core.backend.guards import READ_ONLY, read_guardrails
 from core.backend.journal import Journal
@@ -30,16 +30,16 @@ from core.support.spelling import name_advice
 
 
 class Records:
-    """What all parts of the backend share: the store, the journal, the prompts, and lookups.
+    """What all parts of the backend share: the store, the journal, how to ask for secrets, and lookups.
 
     `draft_to_deploy` chooses the draft of plans and deployments.
     """
 
-    def __init__(self, store: Store, prompts: Prompts | None = None) -> None:
+    def __init__(self, store: Store, ask_secret: AskSecret | None = None) -> None:
         self.draft_to_deploy: Callable[[str], Draft | None] = partial(draft_of, store)
         self.store = store
         self.journal = Journal(store)
-        self.prompts = prompts
+        self.ask_secret = ask_secret
 
     def record(self, environment: str) -> EnvironmentRecord:
         """The database record of an environment.
@@ -151,8 +151,8 @@ class Records:
 
         `take_over` are names of machines. Unless `interactive`, no passphrase of a login key is asked for.
         """
-        if self.prompts is not None and interactive:
-            await unlock_keys(environment, self.prompts.secret)
+        if self.ask_secret is not None and interactive:
+            await unlock_keys(environment, self.ask_secret)
         context = EnvironmentContext(self.store, environment, removing=removing, taken=take_over)
         try:
             yield context

@@ -92,12 +92,10 @@ def run_raising(work: Callable[[BackendApi], Awaitable[Result]], *, local: bool 
     """Like `run`, for a command that handles an error itself."""
     import asyncio
 
-    from core.api.home.prompts import Prompts
-    from core.cli.consent import ask_losses
     from core.cli.prompts import ask_hidden, at_terminal
 
     async def inside() -> Result:
-        async with open_for_command(Prompts(ask_hidden, ask_losses) if at_terminal() else None, local=local) as backend:
+        async with open_for_command(ask_hidden if at_terminal() else None, local=local) as backend:
             return await work(backend)
 
     try:

@@ -1,11 +1,11 @@
-"""Consent to data loss: which losses must be accepted by name, and the check before each step that causes one."""
+"""Consent to data loss: every loss is accepted by name, and checked before the run and again before its step."""
 
 from __future__ import annotations
 
 import asyncio
 import shlex
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from core.engine.step import Loss, Step
 from core.support.errors import Refusal, Trouble
@@ -14,44 +14,57 @@ LOSS_PROBE_TIMEOUT = 60.0
 """Seconds after which a step's losses count as unknown."""
 
 WRITES_SINCE = "writes since"
-"""Begins the text of a roll-back's loss, which always needs consent."""
-
-ANONYMOUS = "anonymous volume"
-"""Begins the text of the loss of such a volume, which always needs consent too: no document shows that it is there."""
-
-PASSWORD, LEFT_BEHIND = "the password", "data left behind"
-"""Begin the texts of a login that would fail, and of a database that would start empty; no document shows these."""
-
-_ALWAYS_ASKED = (WRITES_SINCE, ANONYMOUS, PASSWORD, LEFT_BEHIND)
+"""Begins the text of a roll-back's loss."""
 
 
 class NotAccepted(Refusal):
     """Something would be lost permanently, and the user has not accepted that."""
 
     losses: tuple[Loss, ...] = ()
-    """The losses of a restore or a recovery; those of other runs come from `RunsApi.losses`."""
+    """All that the refused command would lose, so that a front end can ask for their names."""
 
 
 @dataclass(frozen=True, slots=True)
 class Consent:
-    """The `names` of the losses that a user accepts; where consent is not `needed`, most losses are allowed.
-
-    `planned` are the losses that were known before the run.
-    """
+    """The `names` of the losses that a user accepts; `planned` are the losses that were known before the run."""
 
     names: frozenset[str] = frozenset()
-    needed: bool = False
     planned: tuple[Loss, ...] = ()
+    to_destroy: bool = False
 
     def missing(self, losses: Sequence[Loss]) -> list[Loss]:
         """The losses that are not allowed; accepting a loss by name also accepts the losses nested in it."""
-        asked = losses if self.needed else [loss for loss in losses if loss.text.startswith(_ALWAYS_ASKED)]
         accepted = [loss for loss in (*self.planned, *losses) if loss.name in self.names]
-        return [loss for loss in asked if loss.name not in self.names and not _is_nested(loss, accepted)]
+        missing = [loss for loss in losses if loss.name not in self.names and not _is_nested(loss, accepted)]
+        return [] if self.to_destroy else missing
 
 
-CONSENT_NOT_REQUIRED = Consent()
-"""Every loss is allowed, except those that always need consent."""
+NOTHING_ACCEPTED = Consent()
+
+DESTRUCTION = Consent(to_destroy=True)
+"""Whoever names an environment to destroy it accepts all that is lost with it."""
+
+
+def require_consent(environment: str, losses: Sequence[Loss], offered: Consent) -> Consent:
+    """The consent for a run that has these losses.
+
+    Raises:
+        NotAccepted: with every loss that is missing.
+    """
+    consent = replace(offered, planned=(*offered.planned, *losses))
+    if missing := consent.missing(losses):
+        lines = ["these losses were not accepted:", *(f"  {line}" for line in loss_lines(missing))]
+        raise not_accepted(environment, "\n".join([*lines, "nothing was changed"]), losses)
+    return consent
+
+
+def not_accepted(environment: str, what: str, losses: Sequence[Loss]) -> NotAccepted:
+    """A refusal with the options that accept all these losses."""
+    refusal = NotAccepted(
+        what, where=environment, fix=f"to continue, repeat the command with `{accepting_options(losses)}`"
+    )
+    refusal.losses = tuple(losses)
+    return refusal
 
 
 def unique_losses(losses: Iterable[Loss]) -> list[Loss]:

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from core.engine.changes import describe_count, diff_text, list_changes, summarise
-from core.engine.consent import CONSENT_NOT_REQUIRED, Consent, NotAccepted, accepting_options, losses_of
+from core.engine.consent import NOTHING_ACCEPTED, Consent, NotAccepted, accepting_options, losses_of
 from core.engine.early_probes import EarlyProbe
 from core.engine.events import ApplyStarted, Outcome, StepFinished, StepRetried, StepStarted
 from core.engine.journal import Journal
@@ -52,7 +52,7 @@ class Execution:
     policy: Policy
     cancelled: asyncio.Event
     early_probe: EarlyProbe | None = None
-    consent: Consent = CONSENT_NOT_REQUIRED
+    consent: Consent = NOTHING_ACCEPTED
     witness: Witness = NO_WITNESS
     _announced: set[Loss] = field(default_factory=set)
     _started: float = 0.0

@@ -8,7 +8,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from types import MappingProxyType
 
-from core.engine.consent import CONSENT_NOT_REQUIRED, Consent
+from core.engine.consent import NOTHING_ACCEPTED, Consent
 from core.engine.cost import Cost
 from core.engine.early_probes import EarlyProbe, EarlyProbes
 from core.engine.events import Outcome, RunState
@@ -64,7 +64,7 @@ class Runner:
         journal: Journal,
         graph: Graph,
         policy: Policy | None = None,
-        consent: Consent = CONSENT_NOT_REQUIRED,
+        consent: Consent = NOTHING_ACCEPTED,
         witness: Witness = NO_WITNESS,
     ) -> None:
         self._journal = journal

@@ -9,7 +9,7 @@ from dataclasses import asdict, dataclass, replace
 from types import MappingProxyType
 
 from core.engine.bus import Bus
-from core.engine.consent import CONSENT_NOT_REQUIRED, Consent
+from core.engine.consent import NOTHING_ACCEPTED, Consent
 from core.engine.cost import Cost
 from core.engine.events import (
     CostsMeasured,
@@ -75,7 +75,7 @@ class Run:
         self._stages = tuple(stages)
         self._policy = policy or Policy()
         self.bus = bus or Bus()
-        self._consent = CONSENT_NOT_REQUIRED
+        self._consent = NOTHING_ACCEPTED
         self._witness = NO_WITNESS
         self._impatient = asyncio.Event()
         self._reason = ""
@@ -121,7 +121,7 @@ class Run:
         if self._runner is not None:
             (self._runner.pause if paused else self._runner.resume)()
 
-    async def execute(self, consent: Consent = CONSENT_NOT_REQUIRED, witness: Witness = NO_WITNESS) -> Result:
+    async def execute(self, consent: Consent = NOTHING_ACCEPTED, witness: Witness = NO_WITNESS) -> Result:
         """Run all stages; when this returns or raises, the result is stored and the lock is released.
 
         A step fails before it loses more than `consent` allows. The run succeeds only if the `witness` agrees.

@@ -37,7 +37,7 @@ if TYPE_CHECKING:
     from core.api.home.orders import OrdersApi
     from core.api.home.orphans import OrphansApi
     from core.api.home.plans import PlansApi
-    from core.api.home.prompts import Prompts
+    from core.api.home.prompts import AskSecret
     from core.api.home.runs import RunsApi
     from core.api.home.trash import TrashApi
     from core.api.home.versions import VersionsApi
@@ -54,7 +54,7 @@ class TeamBackend(BaseBackend):
         store: Store | None = None,
         *,
         worker: Worker | None = None,
-        prompts: Prompts | None = None,
+        ask_secret: AskSecret | None = None,
         for_console: bool = False,
     ) -> None:
         store = store or Store()
@@ -63,7 +63,7 @@ class TeamBackend(BaseBackend):
         self._remote = ServerEnvironments(self.client)
         self._listed = LastAnswer(self._remote.list, list[EnvironmentStatus]() if for_console else None)
         self._overview = LastAnswer(self._remote.overview, Overview() if for_console else None)
-        super().__init__(store, worker=worker, prompts=prompts)
+        super().__init__(store, worker=worker, ask_secret=ask_secret)
         self._places = self._hosted(Places(store))
         self._router = Router(self._places)
 
@@ -78,7 +78,7 @@ class TeamBackend(BaseBackend):
     @cached_property
     def _local(self) -> Backend:
         """The home alone, on the same worker; none of its parts that this one uses holds a connection."""
-        return Backend(self.store, worker=self._worker, prompts=self._prompts)
+        return Backend(self.store, worker=self._worker, ask_secret=self._ask_secret)
 
     async def _is_local(self, environment: str) -> bool:
         return await self._places.is_local(environment)
@@ -197,11 +197,11 @@ class TeamBackend(BaseBackend):
         from core.remote.moves import LocalSide
         from core.remote.team import Team
 
-        return Team(self.client, self.tasks, self._remote_runs, self._hosted(LocalSide(self._local.records)))
+        return Team(self.client, self.tasks, self._hosted(LocalSide(self._local.records)))
 
     @cached_property
     def _remote_runs(self) -> ServerForeground:
-        return ServerForeground(self.client, self.tasks, self._prompts)
+        return ServerForeground(self.client, self.tasks)
 
     @cached_property
     def _remote_files(self) -> ServerFiles:

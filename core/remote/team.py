@@ -14,14 +14,12 @@ from core.api.status import ReportLine
 from core.api.team.interface import DocumentFile
 from core.api.team.tasks import StoredPlan, StoredSecret, Task
 from core.engine.consent import Consent
-from core.engine.step import Loss
 from core.remote.client import Client, path_of
 from core.remote.guardrails import refuse_guarded, refuse_guarded_plan
 from core.remote.moves import LocalSide, Moves
 from core.remote.parts.documents import ServerDocuments, file_body
 from core.remote.parts.files import ServerFiles
 from core.remote.parts.layers import send_layers
-from core.remote.parts.runs import ServerForeground
 from core.remote.parts.secrets import read_secret_content
 from core.remote.tasks import Tasks
 from core.store.buckets.path import Location
@@ -31,8 +29,8 @@ from core.support.errors import NotFound
 class Team:
     """Implements `TeamApi`."""
 
-    def __init__(self, client: Client, tasks: Tasks, runs: ServerForeground, local: LocalSide) -> None:
-        self._client, self._tasks, self._runs = client, tasks, runs
+    def __init__(self, client: Client, tasks: Tasks, local: LocalSide) -> None:
+        self._client, self._tasks = client, tasks
         self._moves = Moves(client, tasks, local)
 
     async def tokens(self) -> Sequence[Token]:
@@ -73,17 +71,13 @@ class Team:
     async def deploy_plan(
         self, environment: str, plan: int | DocumentFile, printer: Printer, consent: Consent
     ) -> Outcome:
-        async def losses() -> Sequence[Loss]:
-            return (await self.plan(environment, plan)).losses if isinstance(plan, int) else ()
-
         if isinstance(plan, int):
             await refuse_guarded_plan(self._client, environment, plan)
         else:
             await refuse_guarded(self._client, "deploy", environment)
         body: dict[str, object] = {"plan": plan} if isinstance(plan, int) else {"planned": await file_body(plan)}
-        return await self._runs.run_asking(
-            environment, path_of(environment, "deployments"), body, printer, consent, losses=losses
-        )
+        body["accept_losses"] = sorted(consent.names)
+        return await self._tasks.run(path_of(environment, "deployments"), body, printer)
 
     async def tasks(self, environment: str) -> Sequence[Task]:
         return await self._client.get(path_of(environment, "tasks"), list[Task])

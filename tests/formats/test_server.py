@@ -44,6 +44,6 @@ def test_an_order_is_stored_in_the_form_that_earlier_releases_read(tmp_path: Pat
         assert state.tasks.get(record.task.id) == record
     with closing(sqlite3.connect(state.directory / "server.db")) as database:
         stored = json.loads(database.execute("SELECT record FROM tasks").fetchone()[0])["order"]
-    assert stored.keys() == {"work", "accepted", "any_loss", "plan", "passphrase", "author", "retention", "by_alert"}
+    assert stored.keys() == {"work", "accepted", "plan", "passphrase", "author", "retention", "by_alert"}
     assert (stored["work"]["file"], stored["passphrase"], stored["retention"]) == ("a", "/w==", [3, 1.5])
     assert order.without_terms() == Order("restore", "alpha", file="a")

@@ -126,7 +126,7 @@ def test_there_is_no_way_around_it(server: Server) -> None:
     )
 
     eve("PUT", f"{LAB}/draft", {"text": f"{EMPTY}  []"})
-    refused = eve.ended(eve("POST", DEPLOYMENTS, {"accept_any_loss": True}), "refused")
+    refused = eve.ended(eve("POST", DEPLOYMENTS, {}), "refused")
     assert refused["failure"]["kind"] == "loss-not-accepted"
     eve("DELETE", f"{LAB}/draft")
 

@@ -147,7 +147,7 @@ def test_a_loss_that_the_plan_could_not_see_is_accepted_only_by_its_name(server:
     admin, plan = server.admin, review("POST", PLANS, {"document": lab(SETTINGS, unless_looked_up(CLAIM))})
     assert plan["losses"] == []
 
-    refused = admin.ended(admin("POST", DEPLOYMENTS, {"plan": plan["id"], "accept_any_loss": True}), "refused")
+    refused = admin.ended(admin("POST", DEPLOYMENTS, {"plan": plan["id"]}), "refused")
     assert refused["failure"]["kind"] == "loss-not-accepted" and "could not see these losses" in refused["message"]
     assert "--accept-loss alpha/default/data" in refused["message"]
     admin.ended(admin("POST", DEPLOYMENTS, {"plan": plan["id"], "accept_losses": ["alpha/default/data"]}))

@@ -250,7 +250,7 @@ class TransferApi(Protocol):
 class RestoresApi(Protocol):
     """Takes clusters back to snapshots.
 
-    `accepted` are the names of losses, which only a protected environment needs: the commands ask their own question.
+    `accepted` are the names of losses; without all of them, describing and restoring raise `NotAccepted`.
     """
 
     async def restore_point(self, file: Location, passphrase: Passphrase, *, with_volumes: bool = True) -> RestorePoint:

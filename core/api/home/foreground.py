@@ -6,7 +6,7 @@ from collections.abc import Collection
 from dataclasses import dataclass
 from typing import Protocol
 
-from core.api.home.losses import CONSENT_NOT_REQUIRED, Consent
+from core.api.home.losses import NOTHING_ACCEPTED, Consent
 from core.api.home.printer import Printer
 from core.engine.cost import Cost
 
@@ -37,7 +37,7 @@ class ForegroundApi(Protocol):
         environment: str,
         printer: Printer,
         take_over: Collection[str] = (),
-        consent: Consent = CONSENT_NOT_REQUIRED,
+        consent: Consent = NOTHING_ACCEPTED,
         only: Collection[str] = (),
         *,
         planned: Collection[str] | None = None,
@@ -52,7 +52,7 @@ class ForegroundApi(Protocol):
         ...
 
     async def act(
-        self, environment: str, component: str, name: str, printer: Printer, consent: Consent = CONSENT_NOT_REQUIRED
+        self, environment: str, component: str, name: str, printer: Printer, consent: Consent = NOTHING_ACCEPTED
     ) -> Outcome:
         """Run an action on "COMPONENT" or "COMPONENT/PART"."""
         ...

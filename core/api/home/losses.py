@@ -1,7 +1,7 @@
 """Losses and the consent to them, as the engine defines them."""
 
 from core.engine.consent import (
-    CONSENT_NOT_REQUIRED,
+    NOTHING_ACCEPTED,
     WRITES_SINCE,
     Consent,
     NotAccepted,
@@ -12,7 +12,7 @@ from core.engine.consent import (
 from core.engine.step import Loss
 
 __all__ = [
-    "CONSENT_NOT_REQUIRED",
+    "NOTHING_ACCEPTED",
     "WRITES_SINCE",
     "Consent",
     "Loss",

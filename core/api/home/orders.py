@@ -18,7 +18,7 @@ MOVE_TO_SERVER, MOVE_HOME, DEPLOY_PLAN = "move-to-server", "move-home", "deploy-
 REPAIR, VERIFY_BACKUP, FETCH_BACKUP = "repair", "verify-backup", "fetch-backup"
 REQUEST_BACKUP = "request-backup"
 
-TERMS = ("accepted", "any_loss", "plan", "passphrase", "author", "retention", "by_alert")
+TERMS = ("accepted", "plan", "passphrase", "author", "retention", "by_alert")
 """The fields of an order that have no effect on its plan."""
 
 
@@ -56,7 +56,6 @@ class Order:
     into: str = ""
     roll_back: bool = False
     accepted: tuple[str, ...] = ()
-    any_loss: bool = False
     plan: int | None = None
     passphrase: bytes = field(default=b"", repr=False)
     author: str = ""

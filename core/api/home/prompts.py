@@ -2,26 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Collection, Sequence
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    from core.api.home.losses import Loss
-
 
 Passphrase = Callable[[], Awaitable[str]]
 """Gets the passphrase of a file; it is called only after the checks that need none."""
 
-
-@dataclass(frozen=True, slots=True)
-class Prompts:
-    """How to ask a user at a terminal."""
-
-    secret: Callable[[str], Awaitable[str]]
-    """Asks a question with a hidden answer, such as the passphrase of a login key."""
-    losses: Callable[[Sequence[Loss]], Awaitable[Collection[str]]]
-    """Asks to accept losses; returns the names that were typed."""
+AskSecret = Callable[[str], Awaitable[str]]
+"""Asks a user at a terminal, with a hidden answer, such as for the passphrase of a login key."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,7 +7,7 @@ from contextlib import asynccontextmanager
 from typing import TYPE_CHECKING
 
 from core.api.home.orphans import Orphan
-from core.api.home.prompts import Prompts
+from core.api.home.prompts import AskSecret
 from core.engine.step import Report
 from core.environment.access.logins import unlock_cloud
 from core.model.schema.providers import OpenStack
@@ -29,15 +29,15 @@ SHORT = 12
 class Orphans:
     """Implements `OrphansApi`."""
 
-    def __init__(self, store: Store, prompts: Prompts | None = None) -> None:
+    def __init__(self, store: Store, ask_secret: AskSecret | None = None) -> None:
         self._store = store
-        self._prompts = prompts
+        self._ask_secret = ask_secret
 
     async def find(self, clouds: Sequence[OpenStack] = ()) -> list[Orphan]:
         clouds = clouds or clouds_of(self._store)
-        if self._prompts is not None:
+        if self._ask_secret is not None:
             for cloud in clouds:
-                await unlock_cloud(cloud, self._prompts.secret)
+                await unlock_cloud(cloud, self._ask_secret)
         return await orphans(self._store, clouds)
 
     async def remove(self, orphans: Sequence[Orphan], report: Report, *, volumes: bool = False) -> None:

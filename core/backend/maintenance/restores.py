@@ -16,12 +16,11 @@ from core.api.home.prompts import Passphrase
 from core.backend.maintenance.restore_site import Site, open_site, present_document
 from core.backend.maintenance.volume_restores import VolumeRestores, extract, narrowed
 from core.backend.records import Records
-from core.backend.runs.consent import consent_to
 from core.backend.runs.foreground import ForegroundRuns
 from core.cluster.etcd.quorum_recovery import lost_voters, refuse_recovery
 from core.cluster.etcd.restore_request import cancel_restore, request_restore
 from core.cluster.updates.upgrade import download_programs
-from core.engine.consent import PASSWORD, Consent, NotAccepted, loss_lines
+from core.engine.consent import Consent, loss_lines, require_consent
 from core.engine.lock import hold_lock, require_no_active_run
 from core.engine.run import Run, RunRequest, Stage
 from core.engine.step import Graph, Level, Loss, Report
@@ -69,7 +68,7 @@ from core.store.buckets.path import Location
 from core.store.documents import parse_stored
 from core.store.drafts import Draft
 from core.store.keys import keys_directory
-from core.store.protection import is_protected, save_protection
+from core.store.protection import save_protection
 
 
 class Restores:
@@ -79,7 +78,7 @@ class Restores:
         self._records = records
         self._foreground = foreground
         self._store = records.store
-        self._volumes = VolumeRestores(records, foreground, self._consent)
+        self._volumes = VolumeRestores(records, foreground)
 
     async def restore_point(self, file: Location, passphrase: Passphrase, *, with_volumes: bool = True) -> RestorePoint:
         """Check a snapshot, or unlock a backup; the passphrase is asked for only if the file is complete."""
@@ -209,7 +208,7 @@ class Restores:
         losses += [
             each.loss for each in await visible_volumes(context) if each.has_data and each.component in context.clusters
         ]
-        return targets, await self._consent(context.name, losses, accepted)
+        return targets, require_consent(context.name, losses, Consent(frozenset(accepted)))
 
     async def _roll_back(
         self,
@@ -284,17 +283,7 @@ class Restores:
             away = ", ".join(await lost_voters(cluster)) or "none"
             text = f"unreachable: {away}; changes that only they had are lost, usually the last few writes"
             losses = [Loss("cluster", name, text), *await recovery_losses(context)]
-            yield context, await self._consent(environment, losses, accepted)
-
-    async def _consent(self, environment: str, losses: Sequence[Loss], accepted: Collection[str]) -> Consent:
-        # Whoever asks for a restore expects to lose data, but not a login.
-        expected = (loss.name for loss in losses if not loss.text.startswith(PASSWORD))
-        names = accepted if is_protected(self._store, environment) else [*accepted, *expected]
-        try:
-            return await consent_to(self._records, environment, losses, Consent(frozenset(names)))
-        except NotAccepted as refusal:
-            refusal.losses = tuple(losses)
-            raise
+            yield context, require_consent(environment, losses, Consent(frozenset(accepted)))
 
     def _refuse_forbidden(self, environment: str) -> None:
         self._records.require_writable(environment)

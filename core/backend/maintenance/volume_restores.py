@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import shlex
-from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Sequence
+from collections.abc import AsyncIterator, Collection
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from pathlib import Path
@@ -14,10 +14,9 @@ from core.api.home.foreground import Outcome
 from core.api.home.printer import Printer
 from core.backend.records import Records
 from core.backend.runs.foreground import ForegroundRuns
-from core.engine.consent import Consent, loss_lines
+from core.engine.consent import Consent, loss_lines, require_consent
 from core.engine.lock import require_no_active_run
 from core.engine.run import Run, RunRequest
-from core.engine.step import Loss
 from core.environment.backups.importing import UnlockedExport
 from core.environment.backups.restore_source import RestoreSource
 from core.environment.backups.volume_index import Volume
@@ -29,15 +28,12 @@ from core.environment.context import EnvironmentContext
 from core.environment.restore.one_volume import ACTION, OneVolume, examine, one_volume_stages
 from core.support.errors import NotFound, Refusal
 
-AskConsent = Callable[[str, Sequence[Loss], Collection[str]], Awaitable[Consent]]
-"""Raises `NotAccepted` unless an environment may have these losses, of which these names are accepted."""
-
 
 class VolumeRestores:
     """The calls of `RestoresApi` for a point with a `volume`."""
 
-    def __init__(self, records: Records, foreground: ForegroundRuns, consent: AskConsent) -> None:
-        self._records, self._foreground, self._consent = records, foreground, consent
+    def __init__(self, records: Records, foreground: ForegroundRuns) -> None:
+        self._records, self._foreground = records, foreground
 
     async def describe(self, source: RestoreSource, point: RestorePoint, accepted: Collection[str]) -> list[str]:
         async with self._checked(source, point, accepted) as (_, checked):
@@ -76,7 +72,7 @@ class VolumeRestores:
             users = (host.name for host, _ in declared_users(context.environment, checked.target))
             for component in sorted({*checked.components, *users}):
                 self._records.refuse_guarded("deploy", name, component)
-            await self._consent(name, checked.losses, accepted)
+            require_consent(name, checked.losses, Consent(frozenset(accepted)))
             yield context, checked
 
     def _refuse_forbidden(self, environment: str) -> None:

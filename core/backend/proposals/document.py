@@ -22,7 +22,7 @@ CLUSTER, HOST = "alpha", "box"
 
 _OTHER_RANGE = "the default overlaps a network of the machines"
 _COMMENTS = {
-    "protected": "refuse `destroy`, and every loss that is not accepted by name",
+    "protected": "refuse `destroy` and `abandon`",
     "machines": "`gondolier init --add-to` adds more",
     "ssh_config": "connect as ssh does, by ~/.ssh/config",
     "node_address": "its address inside the cluster",

@@ -2,11 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import replace
-
 from core.backend.records import Records
-from core.engine.consent import Consent, NotAccepted, accepting_options, loss_lines, unique_losses
+from core.engine.consent import Consent, require_consent, unique_losses
 from core.engine.lock import require_no_active_run
 from core.engine.plan import plan_losses
 from core.engine.step import Graph, Loss
@@ -19,47 +16,15 @@ from core.store.protection import is_protected
 from core.support.errors import Refusal, Trouble
 
 
-def with_requirement(records: Records, environment: str, consent: Consent) -> Consent:
-    """The consent, marked as needed if the environment is protected or a user can be asked."""
-    needed = consent.needed or records.prompts is not None or is_protected(records.store, environment)
-    return replace(consent, needed=needed)
-
-
 async def obtain_consent(records: Records, context: EnvironmentContext, offered: Consent) -> Consent:
-    """The consent for deploying the context's document; the plan is only made where consent is needed.
+    """The consent for deploying the context's document.
 
     Raises:
         Refusal: a run is active, a guardrail denies a removal, or a loss is not accepted.
     """
     require_no_active_run(records.store, context.name)
     refuse_guarded_removals(records, context)
-    consent = with_requirement(records, context.name, offered)
-    if not consent.needed:
-        return consent
-    return await consent_to(records, context.name, await planned_losses(context), consent)
-
-
-async def consent_to(records: Records, environment: str, losses: Sequence[Loss], offered: Consent) -> Consent:
-    """Get consent to the losses, asking a user at a terminal about those that are not yet accepted.
-
-    Raises:
-        NotAccepted: with every loss that is missing.
-    """
-    consent = replace(with_requirement(records, environment, offered), planned=(*offered.planned, *losses))
-    protected = is_protected(records.store, environment)
-    if (missing := consent.missing(losses)) and records.prompts is not None and not protected:
-        consent = replace(consent, names=consent.names | {*await records.prompts.losses(missing)})
-    if missing := consent.missing(losses):
-        raise _not_accepted(environment, missing, losses, protected=protected)
-    return consent
-
-
-def _not_accepted(environment: str, missing: Sequence[Loss], losses: Sequence[Loss], *, protected: bool) -> NotAccepted:
-    reason = "it is protected, and this would be lost for good:" if protected else "these losses were not accepted:"
-    message = "\n".join([reason, *(f"  {line}" for line in loss_lines(missing)), "nothing was changed"])
-    return NotAccepted(
-        message, where=environment, fix=f"to continue, repeat the command with `{accepting_options(losses)}`"
-    )
+    return require_consent(context.name, await planned_losses(context), offered)
 
 
 async def planned_losses(context: EnvironmentContext) -> list[Loss]:

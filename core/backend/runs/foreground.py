@@ -7,26 +7,24 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
-from core.actions.declared import ROLLBACK, UPKEEP
+from core.actions.declared import UPKEEP
 from core.api.home.foreground import Outcome
 from core.api.home.orders import Order
 from core.api.home.printer import Printer, StagePrinter
 from core.backend.records import Records
 from core.backend.runs.actions import action_context
 from core.backend.runs.consent import (
-    consent_to,
     losses_in,
     observed_live_graph,
     obtain_consent,
     only_ends_protection,
     refuse_removal,
-    with_requirement,
 )
 from core.backend.runs.counts import scaling_to
 from core.backend.runs.evictions import refuse_guarded_evictions
 from core.backend.runs.outcome import outcome_of
 from core.backend.runs.removal import forget
-from core.engine.consent import CONSENT_NOT_REQUIRED, Consent, NotAccepted
+from core.engine.consent import DESTRUCTION, NOTHING_ACCEPTED, Consent, NotAccepted, require_consent
 from core.engine.events import Event, StepReported
 from core.engine.lock import live_holder, require_no_active_run
 from core.engine.run import Run
@@ -84,7 +82,7 @@ class ForegroundRuns:
         environment: str,
         printer: Printer,
         take_over: Collection[str] = (),
-        consent: Consent = CONSENT_NOT_REQUIRED,
+        consent: Consent = NOTHING_ACCEPTED,
         only: Collection[str] = (),
         *,
         planned: Collection[str] | None = None,
@@ -121,7 +119,7 @@ class ForegroundRuns:
         component: str,
         name: str,
         printer: Printer,
-        consent: Consent = CONSENT_NOT_REQUIRED,
+        consent: Consent = NOTHING_ACCEPTED,
         *,
         times: int = 1,
         prepare: Callable[[EnvironmentContext], Awaitable[None]] | None = None,
@@ -133,14 +131,12 @@ class ForegroundRuns:
         records = self._records
         records.check_action(environment, component, name)
         record = records.record(environment)
-        # Nobody loses writes only because there is no terminal to ask at.
-        consent = replace(consent, needed=True) if name == ROLLBACK else consent
         with records.journal_entry(name, environment, component) as entry:
             async with action_context(records, environment, component, name, times) as context:
                 if name in LIVE:
                     run = await self._live(context, record, component, name)
                     losses = await losses_in(await observed_live_graph(records, context, component, name))
-                    consent = await consent_to(records, environment, losses, consent)
+                    consent = require_consent(environment, losses, consent)
                     return await self.execute(context, run, printer, entry, consent)
                 if name in UPKEEP:
                     return await self._keep_up(await Upkeep.open(context, component, name), printer, entry, consent)
@@ -170,7 +166,7 @@ class ForegroundRuns:
         require_no_active_run(records.store, context.name)
         losses = await losses_in(await upkeep.checked_graph())
         await refuse_guarded_evictions(records, context, upkeep.action, upkeep.nodes)
-        consent = await consent_to(records, context.name, losses, consent)
+        consent = require_consent(context.name, losses, consent)
         outcome = await self.execute(context, upkeep.run(), printer, entry, consent)
         if outcome.good:
             upkeep.finish()
@@ -201,12 +197,9 @@ class ForegroundRuns:
             async with self._records.context(document, removing=True) as context:
                 await refuse_destruction(context)
                 text = record.document or dump(document)
-                # The environment's name, typed or given with --yes, accepts all that is lost with it.
                 run = destruction(context, text, check)
                 async with marking_run(context):
-                    outcome = await self._follow(
-                        run, printer, entry, CONSENT_NOT_REQUIRED, simulated=context.cloud.simulated
-                    )
+                    outcome = await self._follow(run, printer, entry, DESTRUCTION, simulated=context.cloud.simulated)
         if outcome.good:
             return replace(outcome, message=forget(self._records, environment))
         return outcome
@@ -217,14 +210,12 @@ class ForegroundRuns:
         run: Run,
         printer: Printer,
         entry: OpenEntry,
-        consent: Consent = CONSENT_NOT_REQUIRED,
+        consent: Consent = NOTHING_ACCEPTED,
     ) -> Outcome:
         """Execute a run, print its report, and write its result to the entry of the journal.
 
-        On a terminal and in a protected environment, it loses nothing but what `consent` names. It ends when the
-        published ports answer.
+        It loses nothing but what `consent` names, and ends when the published ports answer.
         """
-        consent = with_requirement(self._records, context.name, consent)
         witness = KeysFirst(context.store, context.name, Visitors(context))
         async with marking_run(context):
             outcome = await self._follow(

@@ -105,7 +105,7 @@ async def _move(backend: BackendApi, environment: str, order: Order, printer: Pr
 
 async def _deploy_plan(backend: BackendApi, environment: str, order: Order, printer: Printer) -> Outcome:
     assert order.plan is not None, "this order names its plan"
-    consent = Consent(frozenset(order.accepted), needed=True)
+    consent = Consent(frozenset(order.accepted))
     return await backend.team.deploy_plan(environment, order.plan, printer, consent)
 
 

@@ -16,7 +16,6 @@ from core.backend.runs.foreground import ForegroundRuns
 from core.cluster.nodes.spreading import spread
 from core.cluster.updates.displaced import note_all_displaced
 from core.cluster.updates.node_update import is_ready
-from core.engine.consent import Consent
 from core.engine.cost import combined
 from core.engine.lock import hold_lock
 from core.engine.step import Level
@@ -146,9 +145,7 @@ class MachineRepair:
             return self._left_to_a_person(context, reason)
         self._report(f"replacing {self.machine}")
         limit, place = partial(limit_to_replacement, machine=self.machine), f"{self.cluster}/{self.machine}"
-        outcome = await self.foreground.act(
-            self.environment, place, REPLACE, self.printer, Consent(needed=True), prepare=limit
-        )
+        outcome = await self.foreground.act(self.environment, place, REPLACE, self.printer, prepare=limit)
         if outcome.state == "failed":
             return replace(self._left_to_a_person(context, outcome.message), costs=outcome.costs)
         if not outcome.good:

@@ -59,7 +59,7 @@ def start_process(
 
 async def perform(runs: ForegroundRuns, environment: str, order: Order, printer: Printer) -> Outcome:
     """Deploy, destroy, or act on a component."""
-    consent = Consent(frozenset(order.accepted), needed=not order.any_loss)
+    consent = Consent(frozenset(order.accepted))
     if order.action == DEPLOY:
         return await runs.deploy(environment, printer, order.take_over, consent, order.only)
     if order.action == DESTROY:

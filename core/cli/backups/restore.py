@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -18,7 +19,7 @@ from core.cli.arguments import (
 )
 from core.cli.backups.locations import LocationType
 from core.cli.backups.passphrase import passphrase_option, passphrase_source
-from core.cli.consent import accept_loss_option
+from core.cli.consent import accept_loss_option, with_consent
 from core.cli.environments.document_files import NamedDocument, read_document_file
 from core.cli.output import say
 from core.cli.running import print_result, require_name, run, run_foreground, run_options, stop
@@ -26,9 +27,14 @@ from core.support.errors import Refusal
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
-    from core.api.home.backups import RestorePoint
+    from core.api.home.backups import RestorePoint, RestoresApi
+    from core.api.home.foreground import Outcome
+    from core.api.home.losses import Consent
+    from core.api.home.printer import Printer
     from core.api.home.prompts import Passphrase
     from core.api.local.files import Location
+
+    Describe = Callable[[RestoresApi, Collection[str]], Awaitable[Sequence[str]]]
 
 
 @click.command()
@@ -39,7 +45,7 @@ if TYPE_CHECKING:
     type=UserPath(exists=True, dir_okay=False, path_type=Path),
     help="Restore onto the machines of this document, such as a new one in place of a lost one.",
 )
-@click.option("-y", "--yes", is_flag=True, help="Do not ask for the name.")
+@click.option("-y", "--yes", is_flag=True, help="Do not ask for the environment's name.")
 @click.option("--roll-back", is_flag=True, help="Undo an upgrade: also go back to the versions of that time.")
 @click.option("--no-volumes", is_flag=True, help="Leave the data of volumes as it is, even if FILE has some.")
 @click.option("--volume", metavar="NAME", help="Restore only this volume, and stop only its users.")
@@ -80,12 +86,19 @@ def restore(
     if named:
         point = _onto(point, named)
     if not yes:
-        lines = run(lambda backend: backend.restores.describe_restore(point, accepted, roll_back=roll_back))
-        _confirm(lines, point.environment, "restore")
-    run_foreground(
-        lambda backend, out: backend.restores.restore(point, out, accepted, roll_back=roll_back),
-        as_json=as_json,
-    )
+        accepted = _confirm(
+            point.environment,
+            "restore",
+            accepted,
+            lambda restores, names: restores.describe_restore(point, names, roll_back=roll_back),
+        )
+
+    async def start(backend: BackendApi, out: Printer) -> Outcome:
+        return await with_consent(
+            accepted, lambda consent: backend.restores.restore(point, out, consent.names, roll_back=roll_back)
+        )
+
+    run_foreground(start, as_json=as_json)
 
 
 def _onto(point: RestorePoint, document: NamedDocument) -> RestorePoint:
@@ -127,18 +140,35 @@ def _volume_point(file: Location, passphrase: Passphrase, name: str, target: str
 
 @click.command()
 @target_argument("ENVIRONMENT/CLUSTER", Targets((CLUSTER,)))
-@click.option("-y", "--yes", is_flag=True, help="Do not ask for the name.")
+@click.option("-y", "--yes", is_flag=True, help="Do not ask for the environment's name.")
 @accept_loss_option
 @run_options
 def recover(target: str, yes: bool, accepted: tuple[str, ...], as_json: bool) -> None:
     """Rebuild a cluster's etcd from its remaining members after it has lost its quorum."""
     environment, _, cluster = target.rstrip("/").partition("/")
     if not yes:
-        lines = run(lambda backend: backend.restores.describe_recovery(environment, cluster, accepted))
-        _confirm(lines, environment, "recover")
-    run_foreground(lambda backend, out: backend.restores.recover(environment, cluster, out, accepted), as_json=as_json)
+        accepted = _confirm(
+            environment,
+            "recover",
+            accepted,
+            lambda restores, names: restores.describe_recovery(environment, cluster, names),
+        )
+
+    async def start(backend: BackendApi, out: Printer) -> Outcome:
+        return await with_consent(
+            accepted, lambda consent: backend.restores.recover(environment, cluster, out, consent.names)
+        )
+
+    run_foreground(start, as_json=as_json)
 
 
-def _confirm(consequences: Sequence[str], environment: str, action: str) -> None:
+def _confirm(environment: str, action: str, accepted: Collection[str], describe: Describe) -> tuple[str, ...]:
+    """Ask for the names of the losses, and then for that of the environment; returns the former."""
+
+    async def described(backend: BackendApi, consent: Consent) -> tuple[Consent, Sequence[str]]:
+        return consent, await describe(backend.restores, consent.names)
+
+    consent, consequences = run(lambda backend: with_consent(accepted, partial(described, backend)))
     question = f"Type the environment's name to {action} it ({environment})"
     require_name(environment, question, consequences, "nothing was changed")
+    return tuple(consent.names)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -68,12 +68,7 @@ def apply(file: Path | None, named: tuple[Path, ...], local: bool, as_json: bool
 @click.command()
 @_file_parameters
 @_local_option
-@click.option(
-    "-y",
-    "--yes",
-    is_flag=True,
-    help="Deploy without asking. A loss needs consent only on a terminal, or if the environment is protected.",
-)
+@click.option("-y", "--yes", is_flag=True, help="Deploy without asking; a loss still needs its name.")
 @take_over_option
 @accept_loss_option
 @run_options
@@ -94,12 +89,16 @@ def up(
     propose = partial(_propose, document=document, take_over=take_over, asking=not yes, as_json=as_json)
     state, planned = run(propose, local=local)
 
-    async def deploy(backend: BackendApi, out: Printer) -> Outcome:
+    async def deploy(backend: BackendApi, out: Printer, machines: Collection[str], consent: Consent) -> Outcome:
         await _require_unchanged(backend, state)
-        consent = Consent(frozenset(accepted))
-        return await deploy_asking(backend, state.environment, take_over, out, consent, planned=planned)
+        still_planned = planned if machines == take_over else None
+        return await backend.foreground.deploy(state.environment, out, machines, consent, planned=still_planned)
 
-    run_foreground(deploy, as_json=as_json, local=local)
+    run_foreground(
+        lambda backend, out: deploy_asking(take_over, accepted, partial(deploy, backend, out)),
+        as_json=as_json,
+        local=local,
+    )
 
 
 async def _propose(

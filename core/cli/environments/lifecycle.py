@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import click
 
 from core.actions import COMPONENT_ACTIONS
-from core.api.home.losses import Consent
 from core.api.home.plans import Plan
 from core.api.home.printer import Printer
 from core.cli.arguments import (
@@ -22,7 +22,7 @@ from core.cli.arguments import (
     environment_argument,
     target_argument,
 )
-from core.cli.consent import accept_loss_option
+from core.cli.consent import accept_loss_option, with_consent
 from core.cli.environments.document_files import FILE, NamedDocument, read_document_file
 from core.cli.environments.drafts import print_draft_notes
 from core.cli.environments.other_images import drafted_images, image_options
@@ -130,7 +130,7 @@ def deploy(
     Served for a port that never answered, PodsConnected, DataPersistent, BackupVerified, BackupsOnSchedule,
     BackupKeysSaved, and BackupRehearsed.
     """
-    nodes, consent = _chosen_nodes(only, further), Consent(frozenset(accepted))
+    nodes = _chosen_nodes(only, further)
 
     if planned is not None and (nodes or take_over):
         raise click.UsageError("a plan is deployed as it is: give --only and --take-over to `gondolier plan`")
@@ -141,10 +141,12 @@ def deploy(
     async def work(backend: BackendApi, out: Printer) -> Outcome:
         if chosen is not None:
             stored = chosen if isinstance(chosen, int) else await chosen.with_files()
-            return await backend.team.deploy_plan(environment, stored, out, consent)
+            return await with_consent(accepted, partial(backend.team.deploy_plan, environment, stored, out))
         async with drafted_images(backend, environment, images, loaded):
             await print_draft_notes(backend, environment)
-            return await deploy_asking(backend, environment, take_over, out, consent, only=nodes)
+            return await deploy_asking(
+                take_over, accepted, partial(backend.foreground.deploy, environment, out, only=nodes)
+            )
 
     run_foreground(work, as_json=as_json)
 
@@ -170,9 +172,9 @@ def action(target: str, name: str, *, only_plan: bool, accepted: tuple[str, ...]
         print_plan(environment, planned, as_json=as_json)
         stop_if_refused(planned)
         return
-    consent = Consent(frozenset(accepted))
     run_foreground(
-        lambda backend, out: backend.foreground.act(environment, component, name, out, consent), as_json=as_json
+        lambda backend, out: with_consent(accepted, partial(backend.foreground.act, environment, component, name, out)),
+        as_json=as_json,
     )
 
 

@@ -8,7 +8,7 @@ import textwrap
 from dataclasses import asdict, replace
 from typing import TYPE_CHECKING, Any
 
-from core.api.home.losses import CONSENT_NOT_REQUIRED, WRITES_SINCE, accepting_options, loss_lines
+from core.api.home.losses import WRITES_SINCE, accepting_options, loss_lines
 from core.api.home.plans import Plan
 from core.api.home.reports import ACTION_SYMBOLS
 from core.api.home.runs import SIMULATED, PlanStep
@@ -22,7 +22,6 @@ if TYPE_CHECKING:
 
 NO_CHANGES = "no changes: everything matches the document"
 _KEEPING = "With `gondolier rollback --keep-data`, only the version goes back."
-_UNASKED = "Without a terminal this happens unasked, unless the environment is protected."
 
 
 def print_plan(environment: str, plan: Plan, *, as_json: bool) -> None:
@@ -117,10 +116,9 @@ def _closing_lines(plan: Plan) -> list[str]:
     lines = []
     if losses := [loss for step in plan.steps for loss in step.losses]:
         listed = (f"  {line}" for line in loss_lines(losses))
-        is_roll_back = all(loss.text.startswith(WRITES_SINCE) for loss in losses)
         lines += ["", "LOST FOR GOOD:", *listed]
-        if is_roll_back or not CONSENT_NOT_REQUIRED.missing(losses):
-            lines.append(_KEEPING if is_roll_back else _UNASKED)
+        if all(loss.text.startswith(WRITES_SINCE) for loss in losses):
+            lines.append(_KEEPING)
         lines.append(f"To accept this without a question: {accepting_options(losses)}")
     if any(step.trouble and not step.refused for step in plan.steps):
         lines += ["", "The steps marked with ? could not be checked: what they would change or lose is unknown."]

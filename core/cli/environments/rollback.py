@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Sequence
 from dataclasses import asdict
+from functools import partial
 from typing import TYPE_CHECKING
 
 import click
@@ -12,7 +13,7 @@ import click
 from core.actions.declared import KEEPING_DATA, ROLLBACK
 from core.api.home.losses import Consent
 from core.cli.arguments import HOST, POD, Targets, target_argument
-from core.cli.consent import accept_loss_option
+from core.cli.consent import accept_loss_option, with_consent
 from core.cli.environments.plan_lines import plan_json, print_plan, shown_plan, stop_if_refused
 from core.cli.output import columns, print_json_line, say
 from core.cli.prompts import ask, at_terminal
@@ -56,13 +57,13 @@ def rollback(
     else:
         version = run(lambda backend: _propose(backend, environment, place, action, asking=not yes, as_json=as_json))
 
-        async def start(backend: BackendApi, out: Printer) -> Outcome:
+        async def start(backend: BackendApi, out: Printer, consent: Consent) -> Outcome:
             # Another deployment would have made another version the previous one.
             if (await backend.documents.state(environment)).version != version:
                 raise Refusal("its document has changed since this plan", where=environment, fix="repeat the command")
-            return await backend.foreground.act(environment, place, action, out, Consent(frozenset(accepted)))
+            return await backend.foreground.act(environment, place, action, out, consent)
 
-        run_foreground(start, as_json=as_json)
+        run_foreground(lambda backend, out: with_consent(accepted, partial(start, backend, out)), as_json=as_json)
 
 
 async def _propose(

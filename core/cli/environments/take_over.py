@@ -2,20 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Awaitable, Callable, Collection
+from functools import partial
 from typing import TYPE_CHECKING
 
 import click
 
-from core.api.home.losses import CONSENT_NOT_REQUIRED, Consent
+from core.api.home.losses import Consent
 from core.api.home.ownership import AlreadyOwned
+from core.cli.consent import with_consent
 from core.cli.output import say
 from core.cli.prompts import ask, at_terminal
 
 if TYPE_CHECKING:
-    from core.api.backend import BackendApi
     from core.api.home.foreground import Outcome
-    from core.api.home.printer import Printer
 
 take_over_option = click.option(
     "--take-over",
@@ -27,22 +27,17 @@ take_over_option = click.option(
 
 
 async def deploy_asking(
-    backend: BackendApi,
-    environment: str,
     take_over: Collection[str],
-    out: Printer,
-    consent: Consent = CONSENT_NOT_REQUIRED,
-    *,
-    only: Collection[str] = (),
-    planned: Collection[str] | None = None,
+    accepted: Collection[str],
+    deploy: Callable[[Collection[str], Consent], Awaitable[Outcome]],
 ) -> Outcome:
-    """Deploy; at a terminal, ask for the names of machines to take over.
+    """Deploy; at a terminal, ask for the names of machines to take over, and of losses.
 
     Raises:
         AlreadyOwned: machines belong to somebody else, and were not named.
     """
     try:
-        return await backend.foreground.deploy(environment, out, take_over, consent, only, planned=planned)
+        return await with_consent(accepted, partial(deploy, take_over))
     except AlreadyOwned as refused:
         if not at_terminal():
             raise
@@ -51,4 +46,4 @@ async def deploy_asking(
         typed = await ask(f"Type the names to take them over ({names}): ")
         if not refused.owners.keys() <= {*typed.replace(",", " ").split()}:
             raise
-        return await backend.foreground.deploy(environment, out, [*take_over, *refused.owners], consent, only)
+        return await with_consent(accepted, partial(deploy, [*take_over, *refused.owners]))

@@ -7,7 +7,6 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from core.engine.consent import ANONYMOUS
 from core.engine.step import Loss
 from core.machines.ssh.connection import Connection
 from core.machines.subdirectories import Subdirectory, survey
@@ -60,7 +59,7 @@ class AnonymousVolume:
 
     @property
     def loss(self) -> Loss:
-        text = f"{ANONYMOUS} {self.name} is deleted with its container; {self.advice or 'deploy first to keep it'}"
+        text = f"anonymous volume {self.name} is deleted with its container; {self.advice or 'deploy first to keep it'}"
         return Loss("volume", f"{self.component}/{self.name}", text)
 
     def unmovable(self, advice: str) -> AnonymousVolume:

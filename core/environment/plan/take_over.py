@@ -9,7 +9,6 @@ from functools import partial
 from core.cluster.context import ClusterContext
 from core.cluster.spec.layout import Node
 from core.cluster.volumes.local import ROOTS
-from core.engine.consent import LEFT_BEHIND
 from core.engine.step import Loss, Step
 from core.environment.context import EnvironmentContext
 from core.machines.directory_trees import find_trees
@@ -42,7 +41,7 @@ async def _losses(cluster: ClusterContext, node: Node) -> list[Loss]:
     if all(root.empty for root in (await find_trees(connection, ROOTS[:1])).values()):
         return []
     text = (
-        f"{LEFT_BEHIND}: the former cluster's volumes stay unused in {ROOTS[0]} on {cluster.display_name(node)}, and "
+        f"the former cluster's volumes stay unused in {ROOTS[0]} on {cluster.display_name(node)}, and "
         "claims start empty; to keep them, `gondolier import` that environment, or restore its backup"
     )
     return [Loss("cluster", cluster.name, text)]

@@ -40,9 +40,7 @@ class Declaration(Declared):
 
     environment: EnvironmentName
     # Before the provider, so that a written document that is cut off still has it. None leaves the protection as it is.
-    protected: Boolean | None = Field(
-        None, description="true to refuse losses, `destroy` and `abandon`; false ends that"
-    )
+    protected: Boolean | None = Field(None, description="true to refuse `destroy` and `abandon`; false ends that")
     provider: Provider
     bundle: FilePath | None = Field(None, description="the path of a file that `gondolier bundle` has written")
     backups: Backups | None = Field(None, description="a mapping with bucket, its credentials and a passphrase")

@@ -3,23 +3,21 @@
 from __future__ import annotations
 
 import builtins
-from collections.abc import AsyncGenerator, Awaitable, Callable, Collection, Mapping, Sequence
+from collections.abc import AsyncGenerator, Collection, Mapping, Sequence
 from contextlib import aclosing
 from dataclasses import replace
-from functools import partial
 
 from core.api.home.documents import DocumentState
 from core.api.home.foreground import Outcome
 from core.api.home.maintenance import Destination, Retention
 from core.api.home.plans import Plan
 from core.api.home.printer import Printer
-from core.api.home.prompts import Prompts
 from core.api.home.runs import DeployedVersion, PlanStep, Preview, RunRecord
-from core.api.status import DeploymentStatus, EnvironmentStatus, ReportLine
+from core.api.status import DeploymentStatus, ReportLine
 from core.api.team.tasks import StoredPlan
 from core.backend.documents.drafts import refusing_mistakes
 from core.backend.runs.preview import preview_of
-from core.engine.consent import CONSENT_NOT_REQUIRED, Consent, NotAccepted
+from core.engine.consent import NOTHING_ACCEPTED, Consent
 from core.engine.events import Event, decode
 from core.engine.step import Loss
 from core.remote.client import Client, path_of
@@ -136,16 +134,15 @@ class ServerPlans:
 class ServerForeground:
     """The runs of `ForegroundApi` and `MaintenanceApi`; the command only follows them."""
 
-    def __init__(self, client: Client, tasks: Tasks, prompts: Prompts | None) -> None:
-        self._client, self._tasks, self._prompts = client, tasks, prompts
-        self._runs = ServerRuns(client, tasks)
+    def __init__(self, client: Client, tasks: Tasks) -> None:
+        self._client, self._tasks = client, tasks
 
     async def deploy(
         self,
         environment: str,
         printer: Printer,
         take_over: Collection[str] = (),
-        consent: Consent = CONSENT_NOT_REQUIRED,
+        consent: Consent = NOTHING_ACCEPTED,
         only: Collection[str] = (),
         *,
         planned: Collection[str] | None = None,
@@ -153,42 +150,18 @@ class ServerForeground:
         """A server always probes again, because its task may wait in the queue."""
         await refuse_guarded(self._client, "deploy", environment)
         body = {"take_over": list(take_over), "only": list(only)}
-        losses = partial(self._runs.losses, environment)
-        return await self.run_asking(
-            environment, path_of(environment, "deployments"), body, printer, consent, losses=losses
-        )
+        return await self._run_accepting(path_of(environment, "deployments"), body, printer, consent)
 
     async def act(
-        self, environment: str, component: str, name: str, printer: Printer, consent: Consent = CONSENT_NOT_REQUIRED
+        self, environment: str, component: str, name: str, printer: Printer, consent: Consent = NOTHING_ACCEPTED
     ) -> Outcome:
         await refuse_guarded(self._client, name, environment, component)
-        losses = partial(self._runs.losses, environment, component, name)
-        return await self.run_asking(
-            environment, *_action(environment, component, name), printer, consent, losses=losses
-        )
+        return await self._run_accepting(*_action(environment, component, name), printer, consent)
 
-    async def run_asking(
-        self,
-        environment: str,
-        path: str,
-        body: Mapping[str, object],
-        printer: Printer,
-        consent: Consent,
-        *,
-        losses: Callable[[], Awaitable[Sequence[Loss]]],
+    async def _run_accepting(
+        self, path: str, body: Mapping[str, object], printer: Printer, consent: Consent
     ) -> Outcome:
-        """As in the home: at a terminal the user is asked for losses, unless the environment is protected."""
-        body = {**body, "accept_any_loss": not consent.needed and self._prompts is None}
-        try:
-            return await self._tasks.run(path, {**body, "accept_losses": sorted(consent.names)}, printer)
-        except NotAccepted:
-            if self._prompts is None or (await self._client.get(path_of(environment), EnvironmentStatus)).protected:
-                raise
-            missing = Consent(consent.names, needed=True).missing(await losses())
-            names = consent.names | {*await self._prompts.losses(missing)} if missing else consent.names
-            if not missing or Consent(names, needed=True).missing(missing):
-                raise
-        return await self._tasks.run(path, {**body, "accept_losses": sorted(names)}, printer)
+        return await self._tasks.run(path, {**body, "accept_losses": sorted(consent.names)}, printer)
 
     async def destroy(self, environment: str, printer: Printer) -> Outcome:
         await refuse_guarded(self._client, "destroy", environment)

@@ -68,7 +68,6 @@ class Acceptance(Body):
     """What a task may lose for good; by default nothing."""
 
     accept_losses: Words = Field((), description="The names of losses, as the plan lists them.")
-    accept_any_loss: Boolean = Field(False, description="It has no effect in a protected environment.")
 
     def applied_to(self, order: Order) -> Order:
-        return replace(order, accepted=self.accept_losses, any_loss=self.accept_any_loss)
+        return replace(order, accepted=self.accept_losses)

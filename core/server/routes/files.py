@@ -204,7 +204,7 @@ async def describe_restore(request: Member, restore: Restore) -> list[str]:
 
 @router.post("/environments/{environment}/restore", status_code=202)
 async def restore_environment(request: Member, queue: Queue, restore: Restore) -> Task:
-    """Queue a restore; unless the environment is protected, this accepts what that loses."""
+    """Queue a restore."""
     order = restore.applied_to(_with_volume(request, restore, await _restoring(request, restore)))
     return await queue.submit(request, replace(order, passphrase=sealed(request, restore.passphrase)))
 

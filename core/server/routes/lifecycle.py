@@ -71,7 +71,7 @@ async def describe_recovery(request: Member, recovery: Recovery) -> list[str]:
 
 @router.post("/environments/{environment}/recovery", status_code=202)
 async def recover(request: Member, queue: Queue, recovery: Recovery) -> Task:
-    """Queue the restart of an etcd that has lost its quorum; unless it is protected, this accepts what that loses."""
+    """Queue the restart of an etcd that has lost its quorum."""
     return await queue.submit(request, recovery.applied_to(Order(orders.RECOVER, recovery.cluster)))
 
 

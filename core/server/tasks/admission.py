@@ -14,7 +14,7 @@ from core.api.team.errors import InvalidRequest, TooMany
 from core.api.team.tasks import ACTIVE, Task
 from core.backend.runs.consent import refuse_removal
 from core.backend.runs.counts import refuse_role_change, scaling_to
-from core.engine.consent import Consent, NotAccepted, accepting_options, loss_lines
+from core.engine.consent import Consent, require_consent
 from core.engine.step import Loss
 from core.server import limits
 from core.server.access.callers import SERVER, Caller
@@ -107,16 +107,13 @@ def _check_plan(service: Service, record: EnvironmentRecord, order: Order, store
     plan = stored.plan
     if reason := plans.staleness(service, record, stored):
         raise plans.stale(plan, reason)
-    if missing := Consent(frozenset(order.accepted), record.protected or not order.any_loss).missing(plan.losses):
-        what = "\n".join(["these losses were not accepted:", *(f"  {line}" for line in loss_lines(missing))])
-        raise NotAccepted(what, where=record.name, fix=f"repeat the command with `{accepting_options(plan.losses)}`")
+    require_consent(record.name, plan.losses, Consent(frozenset(order.accepted)))
 
 
 async def _with_approval(service: Service, caller: Caller, record: EnvironmentRecord, order: Order) -> Order:
     """Bind the order to an approved plan if it needs one. If no plan exists, make one for a second person to read.
 
-    An order that accepts no loss needs approval only to end the protection: a protected environment loses only what is
-    accepted by name.
+    An order that accepts no loss needs approval only to end the protection, since it cannot lose anything.
     """
     if not plans.asks_approval(service, record):
         return order

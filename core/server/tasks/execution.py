@@ -21,7 +21,7 @@ from core.backend.guards import READ_ONLY
 from core.backend.maintenance.moves import export_for_move, import_moved
 from core.backend.runs.repair import MachineRepair
 from core.backend.runs.runner import perform
-from core.engine.consent import Consent, NotAccepted, accepting_options, loss_lines
+from core.engine.consent import Consent, loss_lines, not_accepted
 from core.engine.lock import hold_lock
 from core.engine.step import Loss
 from core.server.service import Service
@@ -84,13 +84,12 @@ class Execution:
 
         An approval does not cover them, because the approver never saw them.
         """
-        if not (missing := Consent(frozenset(self._order.accepted), needed=True, planned=plan.losses).missing(unseen)):
+        if not (missing := Consent(frozenset(self._order.accepted), planned=plan.losses).missing(unseen)):
             return
         heading = f"plan {plan.id} was made without secrets and without `lookup`, and could not see these losses:"
         what = "\n".join([heading, *(f"  {line}" for line in loss_lines(missing))])
         if not plans.asks_approval(self._service, record):
-            options = accepting_options([*plan.losses, *unseen])
-            raise NotAccepted(what, where=self._name, fix=f"repeat the command with `{options}`")
+            raise not_accepted(self._name, what, [*plan.losses, *unseen])
         self._service.state.plans.use(plan.id, self._task.id)
         raise Refusal(what, where=self._name, fix="let somebody who may deploy make the plan, and have that approved")
 

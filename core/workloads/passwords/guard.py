@@ -7,7 +7,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import product
 
-from core.engine.consent import LEFT_BEHIND, PASSWORD
 from core.engine.step import Change, Loss, Report
 from core.model.databases import Login, database_of, program_of
 from core.model.ports.connections import Unit, scope_id
@@ -93,7 +92,7 @@ class Guard:
             self.runtime.loss(
                 server.database.data,
                 login.variable,
-                f"{PASSWORD} that user {login.user} has in {server.title} is not the document's, and would be "
+                f"the password that user {login.user} has in {server.title} is not the document's, and would be "
                 f"replaced: to keep it, put it into {login.variable}",
             )
             for login in denied
@@ -108,7 +107,7 @@ class Guard:
         for name in (name for name in before if not engine.dialect and name in declared):
             if before[name] != now.get(name):
                 text = (
-                    f"{PASSWORD} in the data of {server.title} stays as it is, since {engine.title} reads {name} only "
+                    f"the password in the data of {server.title} stays, since {engine.title} reads {name} only "
                     "into an empty folder: put the former one back, or first change it there yourself"
                 )
                 yield self.runtime.loss(server.database.data, name, text)
@@ -118,7 +117,7 @@ class Guard:
         staying = {login.password for each in declared_servers(server.sources) for login in each.logins()}
         for login in (login for login in present if login.password not in staying):
             if holders := ", ".join(self._holders(login.password)):
-                text = f"{PASSWORD} that {server.title} has now ends, but is still in {holders}: change it there too"
+                text = f"the password that {server.title} has now ends, but is still in {holders}: change it there too"
                 yield self.runtime.loss(server.database.data, login.variable, text)
 
     def _holders(self, password: str) -> Iterator[str]:
@@ -131,13 +130,13 @@ class Guard:
             earlier = next((_credentials(each) for each in self.everybody if each.title == present.title), {})
             names = earlier.keys() & holding(_credentials(present), [login.password])
             if lacking := ", ".join(sorted(names.difference(holding(earlier, [login.password])))):
-                text = f"{PASSWORD} of {server.title} is not in {lacking} of the earlier version of {present.title}"
+                text = f"the password of {server.title} is not in {lacking} of the earlier version of {present.title}"
                 yield self.runtime.loss(server.database.data, login.variable, text)
 
     def _of_copy(self, server: Server, times: Mapping[Unit, float]) -> Iterator[Loss]:
         settled, engine = server.record.settled, server.database.engine
         if settled and not engine.dialect and settled.changed > times.get(server.unit, settled.changed):
-            text = f"{PASSWORD} in the copy of {server.title} may be that from before {moment(settled.changed)}"
+            text = f"the password in the copy of {server.title} may be that from before {moment(settled.changed)}"
             yield self.runtime.loss(server.database.data, "copy", f"{text}, and {engine.title} keeps it")
 
     async def _left_behind(self, installed: Sequence[Installed]) -> list[Loss]:
@@ -159,13 +158,10 @@ class Guard:
         return same or [each for each in new if _is_like(each, former)][:1]
 
     def _starts_empty(self, successor: Declared, claim: str) -> Loss:
-        """Only where that looks like a database does it need consent in every environment."""
-        variables = successor.application.env
-        is_database = any("PASS" in name or isinstance(variables[name], GeneratedValue) for name in variables)
         text = (
             f"{successor.title} goes on without the data in {claim}, which stays unused; to keep it, mount that claim"
         )
-        return self.runtime.loss(claim, "unused", f"{LEFT_BEHIND}: {text}" if is_database else text)
+        return self.runtime.loss(claim, "unused", text)
 
     async def _inherited(self, installed: Sequence[Installed]) -> list[Loss]:
         """New generated values for data that was made with others; a database with a dialect has its own step."""
@@ -173,7 +169,9 @@ class Guard:
         for each in self._nearby():
             database, claims = database_of(each.application), sorted(each.application.writable_claims - used)
             if claims and not (database and database.engine.dialect) and (new := ", ".join(_ungenerated(each))):
-                text = f"{PASSWORD} of the data that {each.title} inherits is unknown here, and {new} is generated anew"
+                text = (
+                    f"the password of the data that {each.title} inherits is unknown here, and {new} is generated anew"
+                )
                 fix = "give the former one as a `secret`"
                 inherited = [claim for claim in claims if await self.runtime.has_inherited(claim)]
                 losses += [self.runtime.loss(claim, "password", f"{text}: {fix}") for claim in inherited]

@@ -11,7 +11,6 @@ from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
 
-from core.engine.consent import PASSWORD
 from core.engine.step import Change, Loss, Report, Step
 from core.model.databases import Login
 from core.model.schema.container import CommandProbe
@@ -83,7 +82,7 @@ class InDatabase:
 
     def _loss(self, login: Login, answer: Answer) -> Loss:
         text = (
-            f"{PASSWORD} of user {login.user} cannot be set in {self._server.title}, which {answer.value}: "
+            f"the password of user {login.user} cannot be set in {self._server.title}, which {answer.value}: "
             f"put back the {login.variable} that its data has, or set this one there yourself"
         )
         return self._runtime.loss(self._server.database.data, login.variable, text)

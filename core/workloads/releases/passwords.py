@@ -12,7 +12,6 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from core.engine.consent import PASSWORD
 from core.engine.step import Loss
 from core.kube.client import paths
 from core.kube.client.api import Object
@@ -42,7 +41,7 @@ class Password:
         return Loss("object", name, self.text("loses", claims))
 
     def replacement(self, cluster: str, claims: Sequence[str]) -> Loss:
-        text = f"{PASSWORD} changes: {self.text('replaces', claims)}; to keep it, put the present one into the values"
+        text = f"the password changes: {self.text('replaces', claims)}; to keep it, put the present one into the values"
         return replace(self.loss(cluster, claims), text=text)
 
 

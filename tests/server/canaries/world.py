@@ -111,7 +111,7 @@ class World:
         admin("POST", f"//clusters/{name}/alpha/{SECRETS}", secret("by-hand", word=canary(name, "by hand")))
         for document, state in ((documents.failing(), "failed"), (documents.deployed(), "succeeded")):
             admin("PUT", f"{base}/draft", document)
-            self._run(viewer, admin("POST", f"{base}/deployments", {"accept_any_loss": True}), state)
+            self._run(viewer, admin("POST", f"{base}/deployments", {}), state)
         self._run(viewer, admin("POST", f"{base}/maintenance"))
         self._run(viewer, admin("POST", f"{base}/drift-check"))
         admin("PUT", f"{base}/draft", documents.deployed(written="draft"))

@@ -13,12 +13,9 @@ from pathlib import Path
 
 import pytest
 
-from core.api.home.prompts import Prompts
 from core.cli.environments.plan_lines import plan_json
-from core.cli.prompts import ask_hidden
 from core.engine.consent import Consent, NotAccepted
 from core.engine.lock import hold_lock
-from core.engine.step import Loss
 from core.model.document import parse
 from core.store.store import Store
 from core.support.errors import Refusal
@@ -90,10 +87,9 @@ async def test_the_plan_of_a_document_that_was_cut_off_lists_all_that_is_lost(la
     assert text.endswith("--accept-loss alpha --accept-loss box --accept-loss spare --accept-loss third\n")
 
 
-async def test_protection_needs_every_name_even_on_a_terminal(lab: Lab, home: Home) -> None:
+async def test_only_the_missing_names_are_asked_for(lab: Lab, home: Home) -> None:
     with untouched(lab):
-        shown = on_terminal(home, "deploy", "lab", "--accept-loss", "alpha", answers={}, status=4)
-    assert "it is protected" in shown
+        shown = on_terminal(home, "deploy", "lab", "--accept-loss", "alpha", answers={"Type box ": "\n"}, status=4)
     assert "  box: Docker host box" in shown
     assert "  alpha:" not in shown
 
@@ -220,22 +216,6 @@ async def test_the_console_s_run_loses_only_what_was_accepted(lab: Lab) -> None:
         await lab.backend.runs.deploy("lab", ["box"])
 
 
-async def test_a_document_deployed_during_the_question_is_not_undone(lab: Lab) -> None:
-    store = lab.backend.store
-
-    async def ask(losses: Sequence[Loss]) -> list[str]:
-        other = store.deployments.begin("lab", "deploy", document(CLUSTER, BOX, SPARE), "ada")
-        store.deployments.end(other.id, "succeeded")
-        return [loss.name for loss in losses]
-
-    # As a deployment leaves it that was killed before it had removed anything.
-    await lab.backend.documents.discard("lab")
-    store.deployments.end(store.deployments.begin("lab", "deploy", document(CLUSTER), "ada").id, "interrupted")
-    lab.backend.records.prompts = Prompts(ask_hidden, ask)
-    with pytest.raises(Refusal, match="another document was deployed in the meantime"):
-        await lab.deploy()
-
-
 @pytest.mark.parametrize(("keys", "status"), [("yes\n", 4), ("\x04", 4), ("\x03", 130)])
 async def test_a_terminal_accepts_nothing_but_the_name(lab: Lab, home: Home, keys: str, status: int) -> None:
     await apply(lab, document(CLUSTER))
@@ -258,8 +238,10 @@ async def test_a_cluster_whose_claims_cannot_be_listed_is_a_loss_all_the_same(la
     assert "its claims cannot be listed" in loss.text
 
 
-async def test_a_script_goes_on_with_a_warning(lab: Lab, home: Home) -> None:
-    report = [json.loads(line) for line in home.run("deploy", "lab", "--json").splitlines()]
+async def test_a_script_needs_the_name_too(lab: Lab, home: Home) -> None:
+    with untouched(lab):
+        assert "repeat the command with `--accept-loss alpha`" in home.run("deploy", "lab", status=4)
+    report = [json.loads(line) for line in home.run("deploy", "lab", "--json", "--accept-loss", "alpha").splitlines()]
     assert any(line.get("level") == "warning" and line["text"].startswith("lost for good: alpha:") for line in report)
     assert lab.backend.store.machines.list("lab") == []
 

@@ -145,7 +145,7 @@ class FakeFiles:
         raise Refusal("the console does this as an order")
 
     def _accepted(self, names: Collection[str]) -> list[str]:
-        if Consent(frozenset(names), needed=True).missing(self.losses):
+        if Consent(frozenset(names)).missing(self.losses):
             refusal = NotAccepted("it is protected")
             refusal.losses = self.losses
             raise refusal

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from core.engine.consent import CONSENT_NOT_REQUIRED, Consent, accepting_options, names_to_accept
+from core.engine.consent import DESTRUCTION, Consent, accepting_options, names_to_accept
 from core.engine.graph_run import Result
 from core.engine.lock import acquire
 from core.engine.plan import plan, plan_losses
@@ -22,8 +22,8 @@ CLAIM = Loss("claim", "alpha/default/ledger", "claim default/ledger is deleted")
 OTHER = Loss("cluster", "alpha-2", "cluster alpha-2 is removed")
 
 
-def needed(*names: str) -> Consent:
-    return Consent(frozenset(names), needed=True)
+def accepting(*names: str) -> Consent:
+    return Consent(frozenset(names))
 
 
 def losing(step: Step, *answers: Sequence[Loss] | Exception) -> Step:
@@ -50,15 +50,15 @@ def warnings(store: Store) -> list[str]:
 
 def test_a_loss_is_accepted_with_the_one_above_it() -> None:
     assert names_to_accept([CLAIM, OTHER, CLUSTER, CLAIM]) == ["alpha", "alpha-2"]
-    assert needed("alpha").missing([CLAIM, OTHER, CLUSTER]) == [OTHER]
-    assert needed(CLAIM.name).missing([CLAIM, CLUSTER]) == [CLUSTER]
-    assert replace(needed("alpha"), planned=(CLUSTER,)).missing([CLAIM]) == []
+    assert accepting("alpha").missing([CLAIM, OTHER, CLUSTER]) == [OTHER]
+    assert accepting(CLAIM.name).missing([CLAIM, CLUSTER]) == [CLUSTER]
+    assert replace(accepting("alpha"), planned=(CLUSTER,)).missing([CLAIM]) == []
 
 
 def test_a_name_is_no_wildcard() -> None:
-    assert needed("alpha", "alpha/default", "").missing([CLAIM]) == [CLAIM]
+    assert accepting("alpha", "alpha/default", "").missing([CLAIM]) == [CLAIM]
     claim, secret = Loss("claim", "alpha/shop/secret", ""), Loss("object", "alpha/shop/secret/token", "")
-    assert needed(claim.name).missing([claim, secret]) == [secret]
+    assert accepting(claim.name).missing([claim, secret]) == [secret]
 
 
 def test_the_options_can_be_pasted_into_a_shell() -> None:
@@ -78,7 +78,7 @@ async def test_losses_that_cannot_be_determined_are_a_loss(world: World) -> None
     assert planned.losses == (Loss("unknown", "a", 'what "make a" would lose is unknown: the API is away'),)
 
 
-@pytest.mark.parametrize("consent", [CONSENT_NOT_REQUIRED, needed(CLAIM.name)])
+@pytest.mark.parametrize("consent", [DESTRUCTION, accepting(CLAIM.name)])
 async def test_an_allowed_loss_is_reported_once(store: Store, world: World, consent: Consent) -> None:
     result = await run(store, consent, stage(losing(world.step("a", fails=[Transient("busy")]), [CLAIM])))
     assert result.state == "succeeded"
@@ -89,17 +89,17 @@ async def test_a_loss_that_appears_in_a_later_stage_stops_its_step_and_those_tha
     store: Store, world: World
 ) -> None:
     later = stage(losing(world.step("b"), [CLAIM]), world.step("c", "b"), world.step("d"))
-    result = await run(store, needed("beta"), stage(world.step("a")), later)
+    result = await run(store, accepting("beta"), stage(world.step("a")), later)
     assert world.made == {"a", "d"}
     assert result.failed[0].text.endswith("deploy with `--accept-loss alpha/default/ledger`")
 
 
 async def test_every_attempt_needs_consent(store: Store, world: World) -> None:
-    result = await run(store, needed(), stage(losing(world.step("a", fails=[Transient("busy")]), [], [CLAIM])))
+    result = await run(store, accepting(), stage(losing(world.step("a", fails=[Transient("busy")]), [], [CLAIM])))
     assert (result.state, world.log.count("apply a"), world.made) == ("failed", 1, set())
 
 
-@pytest.mark.parametrize(("consent", "applied"), [(needed(), False), (needed("a"), True), (CONSENT_NOT_REQUIRED, True)])
+@pytest.mark.parametrize(("consent", "applied"), [(accepting(), False), (accepting("a"), True), (DESTRUCTION, True)])
 async def test_a_step_with_unknown_losses_needs_consent_too(
     store: Store, world: World, consent: Consent, applied: bool
 ) -> None:
@@ -109,7 +109,7 @@ async def test_a_step_with_unknown_losses_needs_consent_too(
 
 
 async def test_a_step_waits_until_its_losses_are_known(store: Store, world: World) -> None:
-    result = await run(store, needed(), stage(losing(world.step("a"), Unreachable("the API is away"), [])))
+    result = await run(store, accepting(), stage(losing(world.step("a"), Unreachable("the API is away"), [])))
     assert result.state == "succeeded"
 
 

@@ -116,7 +116,7 @@ def _environment_facts(line: TreeLine) -> Facts:
     return [
         ("provider", status.provider + (": there are no real machines" if status.simulated else "")),
         ("server", status.server),
-        ("protected", "it cannot be destroyed, and losses need consent" if status.protected else ""),
+        ("protected", "it cannot be destroyed or abandoned" if status.protected else ""),
     ]
 
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from core.engine.consent import PASSWORD
 from core.engine.step import Loss
 from core.environment.backups.exporting import KEYS
 from core.environment.backups.importing import UnlockedExport
@@ -62,7 +61,7 @@ class RestoredPasswords:
         for server in (each for each in self.servers if not each.database.engine.dialect):
             for login in self._differing(server.logins()):
                 text = (
-                    f"{PASSWORD} in the backup's data is not the {login.variable} of {server.title}, and "
+                    f"the password in the backup's data is not the {login.variable} of {server.title}, and "
                     f"{server.database.engine.title} keeps it: first deploy the one of that time"
                 )
                 yield Loss(self.target.loss_kind, f"{self.target.path}:{login.variable}", text)
