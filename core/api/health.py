@@ -23,7 +23,7 @@ REACHABLE = "Reachable"
 """The condition type for an application whose pods are ready but cannot be reached. It is present only while false."""
 MACHINES_ANSWER, DAEMONS_RUNNING, DISKS_HAVE_ROOM = "MachinesAnswer", "DaemonsRunning", "DisksHaveRoom"
 NO_PRESSURE, JOBS_SUCCEED, HOST_CERTIFICATES_VALID = "NoPressure", "JobsSucceed", "HostCertificatesValid"
-BACKUPS_ON_SCHEDULE = "BackupsOnSchedule"
+BACKUPS_ON_SCHEDULE, BACKUP_VERIFIED = "BackupsOnSchedule", "BackupVerified"
 
 DATA_PERSISTENT = "DataPersistent"
 """The condition type for data that the next container would lose. It is present only while false."""

@@ -226,7 +226,7 @@ class Backup(Declared):
 
     directory: Annotated[str, AfterValidator(_directory), Field(description=_DIRECTORY)]
     passphrase_file: FilePath
-    volumes: _Switch = False
+    volumes: _Switch = True
     every: Period = 300
 
 

@@ -46,7 +46,8 @@ class Label:
     """The metadata that is readable without the passphrase; `id` distinguishes environments of the same name.
 
     `omitted` names the data that a backup lacks, as losses do, and `missing` the clusters that gave no snapshot. Both
-    are None for an export, and for a backup of 0.4.0. `format` is that of the file's first line.
+    are None for an export, and for a backup of 0.4.0. `format` is that of the file's first line. A backup is
+    `with_volumes` if it lacks only what no backup can have.
     """
 
     environment: str
@@ -57,6 +58,12 @@ class Label:
     omitted: tuple[str, ...] | None = None
     missing: tuple[str, ...] | None = None
     format: int = PLAIN_FORMAT
+    with_volumes: bool = False
+
+    @property
+    def is_complete(self) -> bool:
+        """Whether it has all that a backup can have. Files up to 0.5.0 show that by the number of their volumes."""
+        return not self.missing and (self.with_volumes or self.volumes > 0 or self.omitted == ())
 
     @property
     def is_restorable(self) -> bool:
@@ -178,7 +185,8 @@ def _parse_label(line: bytes, version: int) -> Label:
         name, identity, clusters = str(fields["environment"]), str(fields["id"]), tuple(map(str, fields["clusters"]))
         created = datetime.fromtimestamp(fields["time"], UTC)
         omitted, missing = (tuple(map(str, fields[key])) if key in fields else None for key in ("omitted", "missing"))
-        return Label(name, identity, created.timestamp(), clusters, int(fields["volumes"]), omitted, missing, version)
+        volumes, with_volumes = int(fields["volumes"]), bool(fields.get("with_volumes"))
+        return Label(name, identity, created.timestamp(), clusters, volumes, omitted, missing, version, with_volumes)
     except (ValueError, KeyError, TypeError, OverflowError, OSError):
         raise _damaged("its label cannot be read") from None
 

@@ -215,7 +215,7 @@ class TransferApi(Protocol):
         ...
 
     async def backup(
-        self, target: str, file: Location, passphrase: Passphrase, report: Report, *, with_volumes: bool = False
+        self, target: str, file: Location, passphrase: Passphrase, report: Report, *, with_volumes: bool = True
     ) -> WrittenBackup:
         """Write "ENVIRONMENT[/COMPONENT]" with its keys and new snapshots."""
         ...
@@ -254,7 +254,7 @@ class RestoresApi(Protocol):
     """
 
     async def restore_point(self, file: Location, passphrase: Passphrase, *, with_volumes: bool = True) -> RestorePoint:
-        """Check that a backup or a snapshot can be restored from; of a directory, take the newest backup that can.
+        """Check that a backup or a snapshot can be restored from; of a directory, take the newest complete one.
 
         Raises:
             Refusal: it is damaged or has no snapshot, or the passphrase is wrong.

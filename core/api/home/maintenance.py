@@ -26,7 +26,7 @@ class Destination:
 
     directory: Location
     passphrase: str = field(repr=False)
-    volumes: bool = False
+    volumes: bool = True
 
 
 class MaintenanceApi(Protocol):

@@ -26,7 +26,7 @@ from core.store.buckets.path import Location, is_directory
 from core.support.errors import NotFound, Refusal
 
 ACTION = "rehearse"
-_WITH_VOLUMES = "`gondolier backup ENVIRONMENT FILE --volumes` writes one that has them"
+_WITH_VOLUMES = "`gondolier backup ENVIRONMENT FILE` writes one that has them"
 
 
 async def rehearse(records: Records, place: Location, passphrase: Passphrase, report: Report) -> RehearsedBackup:

@@ -17,6 +17,7 @@ from core.engine.step import Report
 from core.environment.backups.choosing import Passphrases, list_all
 from core.environment.backups.contents import choose_contents
 from core.environment.backups.coverage import record_contents
+from core.environment.backups.exemptions import refuse_lacking
 from core.environment.backups.exporting import describe_file, export_to
 from core.environment.backups.freshness import record_failed, record_verified
 from core.environment.backups.listing import ONLY_KEYS, ListedBackup
@@ -54,13 +55,15 @@ class Transfer:
         return entry.text
 
     async def backup(
-        self, target: str, file: Location, passphrase: Passphrase, report: Report, *, with_volumes: bool = False
+        self, target: str, file: Location, passphrase: Passphrase, report: Report, *, with_volumes: bool = True
     ) -> WrittenBackup:
         """Write "ENVIRONMENT[/COMPONENT]" with its keys and new snapshots to a new file."""
         environment, component = self._parts_of(target)
         require_new_file(file := with_login(self._store, file))
         secret = await passphrase()
-        with self._entry("backup", target, target, str(file.absolute()), *["--volumes"] * with_volumes) as entry:
+        with self._entry(
+            "backup", target, target, str(file.absolute()), *["--no-volumes"] * (not with_volumes)
+        ) as entry:
             async with (
                 hold_lock(self._store, environment),
                 self._records.context(self._records.deployed(environment)) as context,
@@ -75,6 +78,8 @@ class Transfer:
             entry.text = describe_file(environment, file)
             if interlude.verdict.trouble:
                 raise Trouble(f"{entry.text}, but {interlude.verdict.trouble}")
+            if with_volumes:
+                refuse_lacking(context.declared, contents.omitted, str(file))
             if not label.is_restorable:
                 report(f"{file}: {ONLY_KEYS}", "warning")
                 entry.errors.append(ONLY_KEYS)

@@ -87,7 +87,8 @@ class Maintenance:
         """Write the backup under its own journal entry, because it counts even if another part fails."""
         name = session.context.name
         file = await scheduled_file(destination.directory, name)
-        command = shlex.join(["gondolier", "backup", name, str(file.absolute()), *["--volumes"] * destination.volumes])
+        options = [] if destination.volumes else ["--no-volumes"]
+        command = shlex.join(["gondolier", "backup", name, str(file.absolute()), *options])
         with self._records.journal.entry("backup", environment=name, subject=name, command=command) as entry:
             interlude = Interlude(session.context, session.report)
             async with interlude.during(SAVING_VOLUMES, mends=False) if destination.volumes else nullcontext():

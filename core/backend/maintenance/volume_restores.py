@@ -96,7 +96,7 @@ async def extract(source: RestoreSource, name: str, folder: Path) -> str:
 
 def _chosen(source: RestoreSource, name: str) -> tuple[UnlockedExport, Volume]:
     if source.backup is None or not source.volumes:
-        raise Refusal("the file has no volumes", fix="use a backup that was written with `--volumes`")
+        raise Refusal("the file has no volumes", fix="use a backup that was written without `--no-volumes`")
     by_path = {volume.path: volume for volume in source.volumes}
     return source.backup, by_path[chosen_name(by_path, name, "the backup")]
 

@@ -18,7 +18,6 @@ from core.cli.arguments import (
 from core.cli.backups.locations import LocationType
 from core.cli.backups.passphrase import passphrase_option, read_passphrase
 from core.cli.output import print_progress
-from core.cli.prompts import at_terminal
 from core.cli.running import json_option, print_result, run
 
 if TYPE_CHECKING:
@@ -26,14 +25,9 @@ if TYPE_CHECKING:
 
 volumes_option = click.option(
     "--volumes/--no-volumes",
-    default=None,
-    help="Save the data of claims, Docker volumes and host paths. On a terminal, that is the default.",
+    default=True,
+    help="Save the data of claims, Docker volumes and host paths. That is the default.",
 )
-
-
-def wants_volumes(choice: bool | None, *, as_json: bool) -> bool:
-    """A script has to ask for volumes, since they may need much space, and pause its applications."""
-    return at_terminal() and not as_json if choice is None else choice
 
 
 @click.command()
@@ -42,22 +36,19 @@ def wants_volumes(choice: bool | None, *, as_json: bool) -> bool:
 @volumes_option
 @passphrase_option
 @json_option
-def backup(
-    target: str, file: Location | None, volumes: bool | None, passphrase_file: Path | None, as_json: bool
-) -> None:
+def backup(target: str, file: Location | None, volumes: bool, passphrase_file: Path | None, as_json: bool) -> None:
     """Save an environment with its keys and the state of its clusters to a new FILE, encrypted with a passphrase.
 
     Without a FILE, the machines write a backup to the bucket of the document's `backups` now, with all volumes.
     """
     if file is None:
-        if passphrase_file or volumes is False:
+        if passphrase_file or not volumes:
             raise click.UsageError(
                 "--passphrase-file and --no-volumes need a FILE; the document says how the machines save"
             )
         _request(target, as_json=as_json)
         return
     passphrase = partial(read_passphrase, passphrase_file, new=True)
-    volumes = wants_volumes(volumes, as_json=as_json)
     written = run(
         lambda backend: backend.transfer.backup(target, file, passphrase, print_progress, with_volumes=volumes)
     )

@@ -11,7 +11,7 @@ from core.api.home.maintenance import Destination, Retention
 from core.cli.arguments import (
     environment_argument,
 )
-from core.cli.backups.backup import volumes_option, wants_volumes
+from core.cli.backups.backup import volumes_option
 from core.cli.backups.locations import LocationType
 from core.cli.backups.passphrase import passphrase_option, read_passphrase
 from core.cli.running import run_foreground, run_options
@@ -42,7 +42,7 @@ def maintain(
     keep: int,
     days: int,
     to: Location | None,
-    volumes: bool | None,
+    volumes: bool,
     passphrase_file: Path | None,
     as_json: bool,
 ) -> None:
@@ -50,14 +50,14 @@ def maintain(
 
     Made for a timer: it asks nothing, and exits with 0 only when all is well.
     """
-    if to is None and (volumes or passphrase_file):
-        raise click.UsageError("--volumes and --passphrase-file are for a backup: name its directory with --to")
+    if to is None and passphrase_file:
+        raise click.UsageError("--passphrase-file is for a backup: name its directory with --to")
 
     async def work(backend: BackendApi, out: Printer) -> Outcome:
         destination = None
         if to is not None:
             passphrase = await read_passphrase(passphrase_file, new=True, interactive=False)
-            destination = Destination(to, passphrase, wants_volumes(volumes, as_json=as_json))
+            destination = Destination(to, passphrase, volumes)
         return await backend.maintenance.maintain(environment, out, Retention(keep, days), destination)
 
     run_foreground(work, as_json=as_json)

@@ -71,7 +71,7 @@ def restore(
     """Restore clusters to the state in FILE, or recreate its environment if it is gone.
 
     FILE is a backup, or a snapshot that this home has taken; server:ENVIRONMENT/NAME is one that the server has.
-    Of a directory or s3://BUCKET/FOLDER, the newest backup is taken that can be restored.
+    Of a directory or s3://BUCKET/FOLDER, the newest complete backup is taken that can be restored.
     With --volume, only that volume comes back, with its generated credentials.
     """
     others = {"--document": document, "--roll-back": roll_back, "--no-volumes": no_volumes}

@@ -117,7 +117,7 @@ def is_single_file(place: Location) -> bool:
 
 
 async def choose_backup(store: Store, place: Location, passphrase: Passphrase) -> ChosenBackup:
-    """Unlock a file, a scheduled backup, or the newest backup of a directory that passes its verification.
+    """Unlock a file, a scheduled backup, or the newest complete backup of a directory that passes its verification.
 
     The passphrase of a file is asked for only if that is complete. Raises as `open_backup` does.
     """
@@ -134,7 +134,7 @@ async def choose_backup(store: Store, place: Location, passphrase: Passphrase) -
 async def _newest(directory: Location, listed: Sequence[ListedBackup], passphrases: Passphrases) -> ChosenBackup:
     candidates = restorable_backups(directory, listed)
     skipped = [f"{backup.path} is passed over: {backup.problem}" for backup in listed if backup.problem]
-    for candidate in candidates:
+    for candidate in sorted(candidates, key=lambda each: not (each.label and each.label.is_complete)):
         passphrase = await passphrases.of(candidate)
         if problem := await asyncio.to_thread(_lasting_problem, candidate, passphrase):
             skipped.append(f"{candidate.path} is passed over: {problem}")
@@ -173,8 +173,7 @@ def _lasting_problem(candidate: ListedBackup, passphrase: str) -> str:
 
 def _choice_notes(chosen: ListedBackup, candidates: Sequence[ListedBackup]) -> list[str]:
     assert chosen.label is not None
-    notes = [f"the newest backup that can be restored is {chosen.path}, of {local_time(chosen.label.time)}"]
-    older = (each for each in candidates[candidates.index(chosen) :] if each.label and each.label.volumes)
-    if (with_volumes := next(older, chosen)) is not chosen:
-        notes.append(f"it has no volumes; the newest one with volumes is {with_volumes.path}")
-    return notes
+    later = (each for each in candidates[: candidates.index(chosen)] if each.label and not each.label.is_complete)
+    notes = [f"{each.path} is passed over: it lacks volumes or a snapshot; name it to restore it" for each in later]
+    kind = "complete backup" if chosen.label.is_complete else "backup"
+    return [*notes[:1], f"the newest {kind} that can be restored is {chosen.path}, of {local_time(chosen.label.time)}"]

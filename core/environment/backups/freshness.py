@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 
+from core.api.health import BACKUP_VERIFIED
 from core.api.status import ConditionStatus
 from core.environment.backups.coverage import record_contents
 from core.environment.backups.volume_index import Contents
@@ -11,7 +12,6 @@ from core.store.export_file import Label
 from core.store.store import Store
 from core.support.periods import age_text
 
-TYPE = "BackupVerified"
 _VERIFIED, _SCHEDULE, _FAILED = "verified-backup", "backup-schedule", "failed-backups"
 _MOST_FAILED = 1000
 _DAY = 86400
@@ -75,8 +75,12 @@ def backup_conditions(store: Store, environment: str, now: float) -> tuple[Condi
     """The condition `BackupVerified`, once a backup was verified or scheduled. It is false only with a schedule."""
     verified, schedule = last_verified(store, environment), store.values.get(environment, "", _SCHEDULE)
     if not verified:
-        return (ConditionStatus(TYPE, "False", "NoBackup", "no scheduled backup has succeeded"),) if schedule else ()
+        return (
+            (ConditionStatus(BACKUP_VERIFIED, "False", "NoBackup", "no scheduled backup has succeeded"),)
+            if schedule
+            else ()
+        )
     message = f"the last verified backup is {age_text(max(0, int(now - verified)))} old"
     if schedule and now - verified > schedule["patience"]:
-        return (ConditionStatus(TYPE, "False", "TooOld", message),)
-    return (ConditionStatus(TYPE, "True", "Verified", message),)
+        return (ConditionStatus(BACKUP_VERIFIED, "False", "TooOld", message),)
+    return (ConditionStatus(BACKUP_VERIFIED, "True", "Verified", message),)

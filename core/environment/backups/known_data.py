@@ -10,6 +10,7 @@ from core.environment.backups.coverage import last_listed
 from core.environment.backups.data_listing import list_data
 from core.environment.backups.volume_index import Data, Volume
 from core.environment.context import EnvironmentContext
+from core.model.schema.pod import KubernetesPod
 from core.support.errors import Trouble, Unknown
 
 
@@ -52,3 +53,9 @@ def declared_data(context: EnvironmentContext, component: str) -> list[Data]:
         f"{context.tenant.namespace}/{claim}" for pod in context.environment.pods(component) for claim in pod.claims
     }
     return [Data(Volume("claim", component, name, "", "")) for name in sorted(names)]
+
+
+def claims_out_of_reach(pod: KubernetesPod) -> list[Data]:
+    """The claims of a pod in a kubeconfig's cluster."""
+    obstacle = "its cluster's machines are out of reach"
+    return [Data(Volume("claim", pod.name, claim, "", ""), obstacle) for claim in sorted(pod.claims)]

@@ -75,7 +75,8 @@ class Data:
     """A volume, and the `obstacle` that keeps it out of every backup, if there is one.
 
     A claim has a `uid`, and the time when it was `created`. Its directory `is_mounted` by the kubelet if its volume
-    has the type `local`. A volume `is_anonymous` if its runtime deletes it with its container.
+    has the type `local`. A volume `is_anonymous` if its runtime deletes it with its container. One that
+    `is_empty` has no directory yet, so a backup without it lacks nothing.
     """
 
     volume: Volume
@@ -84,6 +85,7 @@ class Data:
     created: float = 0
     is_mounted: bool = False
     is_anonymous: bool = False
+    is_empty: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -14,6 +14,7 @@ from core.api.home.maintenance import Destination, Retention
 from core.engine.step import Report
 from core.environment.backups.contents import choose_contents
 from core.environment.backups.coverage import forget_backups
+from core.environment.backups.exemptions import refuse_lacking
 from core.environment.backups.exporting import export_archive, new_label
 from core.environment.backups.freshness import failed_backups, record_failed, record_scheduled
 from core.environment.backups.listing import describe_backup
@@ -57,6 +58,7 @@ def _label(context: EnvironmentContext, snapshots: Sequence[Path], contents: Con
     return replace(
         label,
         volumes=len(contents.saved),
+        with_volumes=all(data.obstacle for data in contents.omitted),
         omitted=tuple(data.volume.path for data in contents.omitted),
         missing=tuple(name for name in context.clusters if name not in label.clusters),
         format=FORMAT if is_in_place else PLAIN_FORMAT,
@@ -75,7 +77,7 @@ async def write_scheduled_backup(
     """Write a scheduled backup, read it back, and only then delete expired ones; returns a summary.
 
     Raises:
-        Trouble: there is no new backup, or only one that cannot be restored, or lacks the volumes that were asked for.
+        Trouble: there is no new backup, or only one that cannot be restored, or lacks data that was not declined.
     """
     passphrase = destination.passphrase
     try:
@@ -99,6 +101,8 @@ async def write_scheduled_backup(
     if isinstance(file, BucketPath) and (warning := await asyncio.to_thread(file.parent.abort_uploads, is_own)):
         report(warning, "warning")
     forget_backups(context.store, context.name, contents.components, {label.time for label in deleted})
+    if destination.volumes:
+        refuse_lacking(context.declared, contents.omitted, f"backup {file}")
     older = f"; {len(deleted)} old {'one' if len(deleted) == 1 else 'ones'} deleted" if deleted else ""
     return f"backup: {file}, {verified.size / 1e6:.1f} MB{_volumes_text(contents, destination)}, verified{older}"
 

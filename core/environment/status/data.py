@@ -15,7 +15,7 @@ from core.environment.anonymous_volumes.in_clusters import find_in_existing
 from core.environment.anonymous_volumes.records import AnonymousVolume
 from core.environment.backups.coverage import with_ages
 from core.environment.backups.data_listing import anonymous_data
-from core.environment.backups.known_data import present_data
+from core.environment.backups.known_data import claims_out_of_reach, present_data
 from core.environment.backups.rehearsals.condition import last_rehearsals
 from core.environment.backups.scheduled.machine_status import Statuses
 from core.environment.backups.volume_index import Data, Volume
@@ -25,8 +25,6 @@ from core.model.images.facts import ImageFacts
 from core.model.images.well_known import well_known_facts
 from core.support.errors import Trouble, Unknown
 
-_OUT_OF_REACH = "its cluster's machines are out of reach"
-
 
 async def gather_data(context: EnvironmentContext) -> Mapping[str, Sequence[Data]]:
     """The data of each cluster and Docker host; in an existing cluster, the claims of each pod."""
@@ -34,7 +32,7 @@ async def gather_data(context: EnvironmentContext) -> Mapping[str, Sequence[Data
         anonymous = await _well_known_volumes(context)
         return {
             pod.name: [
-                *(Data(Volume("claim", pod.name, claim, "", ""), _OUT_OF_REACH) for claim in sorted(pod.claims)),
+                *claims_out_of_reach(pod),
                 *anonymous_data(volume for volume in anonymous if volume.owner == pod.name),
             ]
             for pod in context.environment.pods()

@@ -5,10 +5,12 @@ from __future__ import annotations
 import asyncio
 import time
 from dataclasses import replace
+from itertools import chain
 from typing import TYPE_CHECKING
 
 from core.api.health import NOT_CHECKED, with_health
 from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus
+from core.environment.backups.exemptions import with_lacking
 from core.environment.backups.freshness import backup_conditions
 from core.environment.backups.rehearsals.condition import rehearsal_conditions
 from core.environment.backups.scheduled.machine_status import read_statuses, schedule_conditions
@@ -94,7 +96,8 @@ async def _observed(context: EnvironmentContext, record: EnvironmentRecord, pace
     for cluster, survey in surveys.items():
         parts = with_faults(parts, cluster, survey)
     conditions += rehearsal_conditions(context.store, context.environment, statuses)
-    declared = replace(declared, conditions=(*conditions, *schedule_conditions(context, statuses, time.time())))
+    conditions += schedule_conditions(context, statuses, time.time())
+    declared = replace(declared, conditions=with_lacking(conditions, context.declared, chain(*data.values())))
     evidence = still_valid(evidence, parts, pace)
     return replace(declared, components=with_evidence(parts, evidence, context.name), taken=time.time())
 

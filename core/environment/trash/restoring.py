@@ -102,7 +102,7 @@ def _restore_cluster(store: Store, entry: TrashEntry, directory: Path) -> list[s
         lock = acquire(store, name)
         if store.values.all(name, entry.cluster) or store.machines.list(name, entry.cluster):
             fix = (
-                "only one cluster can have that name: save the present one with `gondolier backup --volumes`, "
+                "only one cluster can have that name: save the present one with `gondolier backup`, "
                 "and deploy the document without it, which moves its keys to the trash; then try again"
             )
             raise Refusal(f"environment {name} has a cluster {entry.cluster} already", fix=fix)

@@ -20,7 +20,7 @@ from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.providers import Provider
 from core.model.schema.release import HelmRelease
-from core.model.schema.strings import Digest, DocumentPath, FilePath
+from core.model.schema.strings import Digest, DocumentPath, FilePath, Line
 from core.support.errors import Refusal
 
 _NAME_PATTERN = r"^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$"
@@ -44,6 +44,9 @@ class Declaration(Declared):
     provider: Provider
     bundle: FilePath | None = Field(None, description="the path of a file that `gondolier bundle` has written")
     backups: Backups | None = Field(None, description="a mapping with bucket, its credentials and a passphrase")
+    backup_exemptions: tuple[Line, ...] = Field(
+        (), max_length=1000, description="a list of names of data that no backup can have, such as alpha/default/photos"
+    )
     firewall: Firewall | None = Field(
         None, description="a mapping with ssh, api, cloud, ports, interfaces; {} for the defaults"
     )

@@ -59,7 +59,7 @@ class ServerFiles:
         return (await self._download(environment, file, passphrase, Reporting(), kind="export")).message
 
     async def backup(
-        self, target: str, file: Location, passphrase: Passphrase, report: Report, *, with_volumes: bool = False
+        self, target: str, file: Location, passphrase: Passphrase, report: Report, *, with_volumes: bool = True
     ) -> WrittenBackup:
         environment, _, component = target.rstrip("/").partition("/")
         request = {"kind": "backup", "component": component, "volumes": with_volumes}

@@ -69,7 +69,7 @@ class Export(Body):
     kind: Literal["export", "backup", "hand-over"]
     passphrase: Passphrase
     component: Word = Field("", description="The only cluster or Docker host of a backup.")
-    volumes: Boolean = False
+    volumes: Boolean = True
 
 
 class Import(Body):

@@ -15,6 +15,8 @@ def backup_faults(machine: str, status: Status | None, now: float) -> Iterator[F
         return
     if problem := backup_problem(status, now):
         yield Fault(f"object backup {machine}", "degraded", f"{machine}: {problem}")
+    elif status.lacking:
+        yield Fault(f"object backup {machine}", "degraded", f"{machine}: the backups lack {', '.join(status.lacking)}")
     for failed in (rehearsal for rehearsal in status.rehearsals if rehearsal.problem and not rehearsal.skipped):
         cause = f"{failed.application} did not start from the backup of {clock(failed.backup)}: {failed.problem}"
         yield Fault(f"object rehearsal {machine} {failed.application}", "degraded", cause)

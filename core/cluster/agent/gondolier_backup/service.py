@@ -12,7 +12,7 @@ from core.support.cron import parse_schedule
 
 from .parts import Part, backup_at, expired
 from .restic import LOCKED
-from .settings import NAME, REQUEST, RUN_MARK, RUN_MARK_SECONDS, STATUS, Settings
+from .settings import NAME, REQUEST, RUN_MARK, RUN_MARK_SECONDS, STATUS, Settings, is_exempt
 from .status import Rehearsal, Status, clock, decode_status, encode_status
 
 _MINUTE, _HOUR, _DAY = 60, 3600, 86400
@@ -221,7 +221,11 @@ class Service:
         return abs(self._machine.age(RUN_MARK)) < RUN_MARK_SECONDS
 
     def _update(self, **changes: Any) -> None:
-        self.status = replace(self.status, **changes)
+        status, settings = replace(self.status, **changes), self._settings
+        lacking = (
+            name for name in status.omitted if not is_exempt(f"{settings.component}/{name}", settings.exemptions)
+        )
+        self.status = replace(status, lacking=tuple(lacking))
         try:
             self._machine.write(STATUS, encode_status(self.status))
         except OSError as error:

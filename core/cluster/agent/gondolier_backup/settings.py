@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import inspect
 import json
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
@@ -48,6 +49,7 @@ class Settings:
     of the Docker volumes that applications declare.
     `machines` are all of the component that run the service. `applications` are those of a Docker host, for rehearsals.
     `anonymous` has, by name, why each of the machine's anonymous volumes is in no backup.
+    `exemptions` are the document's.
     """
 
     environment: str
@@ -65,6 +67,12 @@ class Settings:
     machines: tuple[str, ...] = ()
     applications: dict[str, JSON] | None = field(default=None, repr=False)
     anonymous: dict[str, str] = field(default_factory=dict)
+    exemptions: tuple[str, ...] = ()
+
+
+def is_exempt(path: str, exemptions: Iterable[str]) -> bool:
+    """Whether backups may lack a volume; an exemption may also name its namespace or its component."""
+    return any(f"{path}/".startswith(f"{exemption}/") for exemption in exemptions)
 
 
 def from_fields(record: type[_Record], fields: JSON) -> _Record:

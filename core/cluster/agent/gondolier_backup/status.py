@@ -34,7 +34,8 @@ class Status:
 
     `due` is that of the oldest one that it owes, or else of the next. `failure` is why the last attempt failed, and
     `failed` when; `running` is true during an attempt. `volumes` has the time of each volume's last copy by its name,
-    and `omitted` why a volume of this machine is in none. `retention` is why old backups could not be deleted.
+    and `omitted` why a volume of this machine is in none; those without an exemption are `lacking`.
+    `retention` is why old backups could not be deleted.
     `rehearsed`, `pruned` and `requested` are the last times of these that the machine has dealt with.
     `repository` is a digest of the place that all this is about, and `kills` counts interrupted attempts in a row.
     """
@@ -46,6 +47,7 @@ class Status:
     failed: float = 0
     volumes: dict[str, float] = field(default_factory=dict)
     omitted: dict[str, str] = field(default_factory=dict)
+    lacking: tuple[str, ...] = ()
     rehearsals: tuple[Rehearsal, ...] = ()
     retention: str = ""
     rehearsed: float = 0

@@ -52,7 +52,7 @@ def label_of(series: Series, declared: Environment, moment: int, parts: Sequence
     current = [part for part in parts if part.time == moment]
     unsaved = tuple(sorted(_unsaved(chosen, current)))
     omitted = unsaved if unsaved or _list_all_data(declared, current) else None
-    return Label(series.environment, series.identity, moment, clusters, volumes, omitted)
+    return Label(series.environment, series.identity, moment, clusters, volumes, omitted, with_volumes=True)
 
 
 def _list_all_data(declared: Environment, current: Sequence[Part]) -> bool:

@@ -92,6 +92,7 @@ def _settings(context: EnvironmentContext, site: Site, node: Node, host_paths: S
         days=backups.days,
         rehearse=backups.rehearse or "",
         host_paths={volume.name: volume.directory for volume in volumes},
+        exemptions=context.declared.backup_exemptions,
         claims=_docker_volumes(site),
         machines=tuple(other.name for other in nodes_with_data(site)),
         applications=declared_applications(site.host) if backups.rehearse and isinstance(site, HostContext) else None,
