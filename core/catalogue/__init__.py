@@ -12,7 +12,7 @@ from core.catalogue.library import (
     library,
     with_known_replicas,
 )
-from core.catalogue.warnings import component_warnings, find_warnings, public_database_warnings
+from core.catalogue.warnings import component_warnings, find_warnings
 
 __all__ = [
     "Library",
@@ -23,6 +23,5 @@ __all__ = [
     "find_mistakes",
     "find_warnings",
     "library",
-    "public_database_warnings",
     "with_known_replicas",
 ]

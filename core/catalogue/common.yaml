@@ -5,6 +5,12 @@ scope:
   help: who can connect; `public` is everybody who can reach a gateway or the host
   choices: [internal, cloud, public]
   default: public
+administration:
+  kind: choice
+  title: Administration
+  help: who can connect to its administration port
+  choices: [internal, cloud, public]
+  default: internal
 storage:
   title: Storage
   help: size of its data volume, for example 8Gi

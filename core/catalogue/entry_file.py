@@ -56,7 +56,8 @@ def _read_tree(data: bytes, file: str) -> Tree:
 def _with_shared_parameters(parsed: _EntryFile, shared: Mapping[str, Parameter]) -> Entry:
     """The entry with the shared parameters and its own, which take precedence."""
     fields = {name: getattr(parsed, name) for name in parsed.model_fields_set - {"uses"}}
-    if parsed.without_login and "scope" in shared:
-        help_text = "who can connect; it has no login, so all of them can read and delete its data"
+    if parsed.is_internal and "scope" in shared:
+        open_to_all = "who can connect; it has no login, so all of them can read and delete its data"
+        help_text = open_to_all if parsed.without_login else shared["scope"].help
         shared = {**shared, "scope": shared["scope"].model_copy(update={"default": "internal", "help": help_text})}
     return Entry.model_validate(fields | {"parameters": {**shared, **parsed.parameters}})

@@ -16,17 +16,6 @@ def find_warnings(expanded: Declaration) -> list[str]:
     return [warning for component in application_hosts(expanded).values() for warning in component_warnings(component)]
 
 
-def public_database_warnings(declared: Declaration) -> list[str]:
-    """The warnings about databases that are public only because a document, which is not expanded, says nothing."""
-    return [
-        f"{component.name}/{application.name} has no `scope`, so {entry.title} is public: everybody who reaches the "
-        "machines can try to log in – set `parameters: {scope: internal}`, or `public` if that is meant"
-        for _, component, application in declared.applications()
-        if (entry := library().entries.get(application.catalogue or "")) and "scope" in entry.presets
-        if "scope" not in application.parameters and "ports" not in application.model_fields_set
-    ]
-
-
 def component_warnings(component: ApplicationHost) -> list[str]:
     """The warnings about a pod or a Docker host."""
     writers = _writer_warnings(component) if isinstance(component, KubernetesPod) else []

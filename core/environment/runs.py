@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
 
 from core.api.home.runs import SIMULATED
-from core.catalogue import as_expanded, public_database_warnings
+from core.catalogue import as_expanded
 from core.catalogue.kept_images import images_after, kept_image_warnings, save_images
 from core.engine.run import Run, RunRequest, Stage
 from core.engine.step import Change, Graph, Report, Step
@@ -167,8 +167,7 @@ def _stages(context: EnvironmentContext) -> list[Stage]:
         if context.only:
             chosen, rest = ", ".join(sorted(context.only)), f"`gondolier deploy {context.name}`"
             report(f"new versions go to the control plane and to {chosen}; other nodes follow with {rest}", "warning")
-        warnings = (*exemption_warnings(context.declared), *public_database_warnings(context.declared))
-        for warning in (*kept_image_warnings(context.store, context.declared), *warnings):
+        for warning in (*kept_image_warnings(context.store, context.declared), *exemption_warnings(context.declared)):
             report(warning, "warning")
         return await deployment_graph(context)
 

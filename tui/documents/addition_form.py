@@ -52,7 +52,6 @@ class AdditionForm:
         clusters = [CLUSTER] if declared.provider.HAS_CLUSTER else [cluster.name for cluster in declared.clusters()]
         self._places = tuple(clusters + self._hosts)
         self._texts: dict[Path, str] = {NAME: entry.id, PLACE: next(iter(self._places), ""), REPLICAS: "1"}
-        self._texts |= {("parameters", name): preset for name, preset in entry.presets.items()}
 
     @property
     def lines(self) -> list[FormEntry]:
@@ -68,8 +67,8 @@ class AdditionForm:
         self._texts[line.path] = text.strip()
 
     def cycle(self, line: FormEntry, step: int) -> None:
-        """Select the next choice of a field; for a parameter without a preset, the default is one of them."""
-        values = line.choices if line.path == PLACE or line.path[-1] in self.entry.presets else ("", *line.choices)
+        """Select the next choice of a field; for a parameter, the default is one of them."""
+        values = line.choices if line.path == PLACE else ("", *line.choices)
         value = self.value(line)
         current = values.index(value) if value in values else 0
         if values:

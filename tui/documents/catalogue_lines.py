@@ -115,7 +115,7 @@ def _entry_lines(entry: Entry, width: int, glyphs: Glyphs) -> Iterator[Line]:
         yield EMPTY
         yield (Span("Parameters", "strong"),)
     for name, parameter in entry.parameters.items():
-        yield from _parameter_lines(name, parameter, entry.presets.get(name, ""), width, glyphs)
+        yield from _parameter_lines(name, parameter, width, glyphs)
 
 
 def _facts(entry: Entry) -> Iterator[tuple[str, str]]:
@@ -138,14 +138,13 @@ def _included_lines(entry: Entry, width: int, glyphs: Glyphs) -> Iterator[Line]:
         yield from wrap_text((Span("  "),), glyphs.fold(text), width)
 
 
-def _parameter_lines(name: str, parameter: Parameter, preset: str, width: int, glyphs: Glyphs) -> Iterator[Line]:
+def _parameter_lines(name: str, parameter: Parameter, width: int, glyphs: Glyphs) -> Iterator[Line]:
     prefix: Line = (Span("  "), Span(f"{cell(name, _NAME_WIDTH, glyphs.ellipsis)} ", "strong"))
     title = "" if parameter.title.lower() == name else f"{parameter.title}: "
     yield from wrap_text(prefix, glyphs.fold(title + parameter.help), width)
     # A text parameter's allowed values are only described by its help, which is not repeated.
     allowed = describe_allowed(parameter)
     values = ("" if allowed == parameter.help else allowed) + _default_text(parameter)
-    values += f" in a document; the form writes {preset}" if preset else ""
     yield from wrap_text((Span(" " * _LABEL_WIDTH),), glyphs.fold(values.removeprefix("; ")), width, "dim")
 
 

@@ -14,7 +14,7 @@ from core.api.local.documents import document_text, write_document
 from core.backend.documents.choices import cloud_choices
 from core.backend.documents.submitted import check_document
 from core.backend.records import Records
-from core.catalogue import find_warnings, library, public_database_warnings
+from core.catalogue import find_warnings, library
 from core.catalogue.kept_images import kept_image_warnings
 from core.environment.checks.document import find_mistakes
 from core.model.attachments.paths import Attachments
@@ -72,8 +72,7 @@ class Documents:
         else:
             result = f"draft saved; `gondolier plan {environment.name}` shows what it changes"
         warnings = find_warnings(expand(environment, library().entries)) + kept_image_warnings(self.store, environment)
-        warnings += settings_warnings(environment)
-        warnings += public_database_warnings(environment) + empty_list_warnings(environment)
+        warnings += settings_warnings(environment) + empty_list_warnings(environment)
         return "\n".join([f"{environment.name}: {result}", *(f"warning: {warning}" for warning in warnings)])
 
     async def drafts(self, environment: str) -> list[SavedDraft]:

@@ -8,7 +8,7 @@ licence: EPL-2.0
 image: ghcr.io/eclipse-ee4j/glassfish:7.0.25
 predecessor: tutum/glassfish
 note: Uses the Eclipse project's image instead of tutum's, which is no longer maintained
-uses: [scope, password]
+uses: [scope, administration, password]
 application:
   env: {AS_ADMIN_PASSWORD: "${password}", BASH_ENV: /etc/glassfish-password.sh}
   files:
@@ -26,7 +26,7 @@ application:
         mv "$change" "$PATH_GF_HOME/password-changed"
       fi
   resources: {requests: {cpu: 100m, memory: 384Mi}}
-  ports: [{port: 8080, scope: "${scope}"}, {port: 8181, scope: "${scope}"}, {port: 4848, scope: "${scope}"}]
+  ports: [{port: 8080, scope: "${scope}"}, {port: 8181, scope: "${scope}"}, {port: 4848, scope: "${administration}"}]
   probe: {kind: http, port: 8080, delay: 10, failures: 18}
 reports:
   - {port: 8080, text: "http://{address}/"}

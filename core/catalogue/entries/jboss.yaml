@@ -10,7 +10,7 @@ image: quay.io/wildfly/wildfly:41.0.0.Final-jdk21
 former_images: ["quay.io/wildfly/wildfly:35.0.1.Final-jdk21"]
 predecessor: tutum/jboss
 note: JBoss AS has been called WildFly since version 8
-uses: [scope, password]
+uses: [scope, administration, password]
 application:
   # The file holds MD5(user:realm:password), computed by shell built-ins, so that no process shows the password.
   command:
@@ -22,7 +22,7 @@ application:
       && exec /opt/jboss/wildfly/bin/standalone.sh -b 0.0.0.0 -bmanagement 0.0.0.0
   env: {JBOSS_PASS: "${password}"}
   resources: {requests: {cpu: 100m, memory: 384Mi}}
-  ports: [{port: 8080, scope: "${scope}"}, {port: 9990, scope: "${scope}"}]
+  ports: [{port: 8080, scope: "${scope}"}, {port: 9990, scope: "${administration}"}]
   probe: {kind: http, port: 8080, delay: 5, failures: 18}
 reports:
   - {port: 8080, text: "http://{address}/"}

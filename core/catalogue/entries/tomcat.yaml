@@ -8,7 +8,14 @@ licence: Apache-2.0
 image: tomcat:11.0-jdk21
 predecessor: tutum/tomcat
 note: Uses the project's image instead of tutum's, which is no longer maintained
-uses: [scope, password]
+uses: [password]
+parameters:
+  scope:
+    kind: choice
+    title: Scope
+    help: who can connect; its manager has the same port, and gets the password over plain HTTP
+    choices: [internal, cloud, public]
+    default: internal
 application:
   # By default, the manager accepts only connections from the machine itself.
   command:

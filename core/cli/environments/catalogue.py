@@ -104,21 +104,15 @@ def show(entry: str, as_json: bool) -> None:
 def add(
     environment: str, entry: str, assignments: tuple[str, ...], name: str | None, as_json: bool, **where: Any
 ) -> None:
-    """Add ENTRY, and what it needs, to ENVIRONMENT's draft.
-
-    On a terminal, a database gets the scope internal unless --set gives another.
-    """
+    """Add ENTRY, and what it needs, to ENVIRONMENT's draft."""
 
     async def work(backend: BackendApi) -> str:
-        from core.cli.prompts import at_terminal
         from core.model.catalogue.composition import AdditionRequest
         from core.model.catalogue.parameters import parse_parameter
 
         definition = backend.catalogue.entry(entry)
         parameters = {key: parse_parameter(definition, key, value) for key, value in map(_pair, assignments)}
-        # Scripts of earlier releases rely on the defaults.
-        presets = definition.presets if at_terminal() else {}
-        request = AdditionRequest(definition, name or entry, parameters=presets | parameters, **where)
+        request = AdditionRequest(definition, name or entry, parameters=parameters, **where)
         return await backend.catalogue.add(environment, request)
 
     print_draft(environment, run(work), as_json=as_json)
@@ -150,8 +144,6 @@ def _lines(entry: Entry) -> Iterator[str]:
         yield f"  pod       {pod.name}: {pod.replicas} of {pod.entry}"
     for name, parameter in entry.parameters.items():
         yield f"  {name:<10}{parameter.title}: {_describe_parameter(parameter)}"
-        if name in entry.presets:
-            yield f"  {'':<10}the console, and `catalogue add` on a terminal, write {entry.presets[name]}"
 
 
 def _describe_parameter(parameter: Parameter) -> str:

@@ -79,7 +79,7 @@ class Entry(Declared):
     describes its replacement. `application` contains the fields of an application except for name, image and
     catalogue; `${PARAMETER}` is replaced by a parameter's value. An entry with `pods` has no `application`.
     An application that was deployed with one of the `former_images` keeps it.
-    `without_login` says that everybody who can connect has full access; its `scope` is then `internal` by default.
+    `without_login` says that everybody who can connect has full access.
     """
 
     id: DnsLabel
@@ -116,14 +116,9 @@ class Entry(Declared):
         return {"host", "scheme"} <= self.parameters.keys()
 
     @property
-    def presets(self) -> dict[str, str]:
-        """The parameters that are written for a person who does not choose them: a database is `internal`.
-
-        Defaults cannot change, because released documents rely on them.
-        """
-        scope = self.parameters.get("scope")
-        is_exposed = scope is not None and scope.default == "public" and "internal" in scope.choices
-        return {"scope": "internal"} if is_exposed and self.category.lower() == _DATABASES else {}
+    def is_internal(self) -> bool:
+        """Whether its `scope` is `internal` by default."""
+        return self.without_login or self.category.lower() == _DATABASES
 
     @property
     def required_entries(self) -> dict[str, str]:

@@ -54,14 +54,14 @@ def _expand_components(declaration: AnyDeclaration, entries: Mapping[str, Entry]
 def _externally_used(
     declaration: Declaration, expanded: Declaration, entries: Mapping[str, Entry]
 ) -> Iterator[tuple[ApplicationHost, Application]]:
-    """Applications without a login and without a given scope, to which another cluster or host connects."""
+    """Internal applications without a given scope, to which another cluster or host connects."""
     for dependency in find_dependencies(expanded):
         target = find_target(declaration, dependency.component, dependency.value)
         if target is None or not isinstance(dependency.value, ConnectionValue):
             continue
         owner, application = target
         entry = entries.get(application.catalogue or "")
-        by_default = entry and entry.without_login and "scope" in entry.parameters.keys() - application.parameters
+        by_default = entry and entry.is_internal and "scope" in entry.parameters.keys() - application.parameters
         if by_default and required_scope(dependency.component, owner) is Scope.CLOUD:
             yield target
 
