@@ -28,6 +28,6 @@ host:
 scheme:
   kind: choice
   title: Scheme
-  help: how visitors reach the host name; `http` if it has no certificate
+  help: how visitors reach the host name; `http` serves its login unencrypted, as behind a TLS proxy
   choices: [https, http]
   default: https

@@ -39,7 +39,7 @@ application:
     FORGEJO__database__USER: postgres
     FORGEJO__database__PASSWD: {kind: shared, application: "${database}", variable: POSTGRES_PASSWORD}
   resources: {requests: {cpu: 50m, memory: 256Mi}}
-  ports: [{port: 3000, scope: "${scope}", host: "${host-name}"}, {port: 2222, scope: "${scope}"}]
+  ports: [{port: 3000, scope: "${scope}", host: "${host-name}", https_only: "${host-https}"}, {port: 2222, scope: "${scope}"}]
   volumes:
     /var/lib/gitea: {kind: claim, claim: "${component}-${name}", size: "${storage}", owner: 1000}
     # Earlier images declare this volume, and 15 reads nothing there (its release notes, pull request 11098).

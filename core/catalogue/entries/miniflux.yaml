@@ -23,7 +23,7 @@ application:
     ADMIN_USERNAME: "${user}"
     ADMIN_PASSWORD: "${password}"
   resources: {requests: {cpu: 20m, memory: 64Mi}}
-  ports: [{port: 8080, scope: "${scope}", host: "${host-name}"}]
+  ports: [{port: 8080, scope: "${scope}", host: "${host-name}", https_only: "${host-https}"}]
   probe: {kind: http, port: 8080, path: /healthcheck, period: 5, failures: 12}
   # Replicas that start together would all migrate and create the administrator. Unlike `-migrate`, this does both
   # before it ends (internal/cli/cli.go).

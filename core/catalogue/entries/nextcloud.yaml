@@ -37,7 +37,7 @@ application:
         echo "The installation was interrupted: remove /var/www/html/version.php to repeat it." >&2
         exit 1
   resources: {requests: {cpu: 100m, memory: 256Mi}}
-  ports: [{port: 80, scope: "${scope}", host: "${host-name}"}]
+  ports: [{port: 80, scope: "${scope}", host: "${host-name}", https_only: "${host-https}"}]
   volumes: {/var/www/html: {kind: claim, claim: "${component}-${name}", size: "${storage}"}}
   probe: {kind: http, port: 80, path: /status.php, timeout: 5, failures: 30}
   # What the image's crontab has (Dockerfile-debian.template).

@@ -11,7 +11,7 @@ uses: [host, scheme, scope, storage, password]
 application:
   env: {DOMAIN: "${host-url}", ADMIN_TOKEN: "${password}", SIGNUPS_ALLOWED: "false"}
   resources: {requests: {cpu: 20m, memory: 64Mi}}
-  ports: [{port: 80, scope: "${scope}", host: "${host-name}"}]
+  ports: [{port: 80, scope: "${scope}", host: "${host-name}", https_only: "${host-https}"}]
   volumes: {/data: {kind: claim, claim: "${component}-${name}", size: "${storage}"}}
   probe: {kind: http, port: 80, path: /alive, period: 5, failures: 12}
 reports: [{port: 80, text: "http://{address}/admin"}]

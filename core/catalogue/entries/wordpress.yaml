@@ -45,7 +45,7 @@ application:
           wp_install('WordPress', $name, "$name@localhost.localdomain", true, '', wp_slash(getenv('ADMIN_PASSWORD')));
       }
   resources: {requests: {cpu: 50m, memory: 128Mi}}
-  ports: [{port: 80, scope: "${scope}", host: "${host-name}"}]
+  ports: [{port: 80, scope: "${scope}", host: "${host-name}", https_only: "${host-https}"}]
   volumes: {/var/www/html: {kind: claim, claim: "${component}-${name}", size: "${storage}"}}
   # Its pages redirect to the site's address. Apache starts only after the database has answered.
   probe: {kind: tcp, port: 80, period: 5, failures: 24}

@@ -51,8 +51,9 @@ def _route(
 
 def _at_host_names(route: Route, namespace: str, port: ApplicationPort, *, acme: bool) -> Iterator[Route]:
     """The route under each name and path of its port."""
-    tls = acme or is_left_to_cert_manager(port)
-    route = replace(route, port=HTTPS if tls else HTTP, ingress=True, tls=tls)
+    is_certified = acme or is_left_to_cert_manager(port)
+    tls = is_certified or port.https_only
+    route = replace(route, port=HTTPS if tls else HTTP, ingress=True, tls=tls, self_signed=tls and not is_certified)
     for host in (*port.hosts, *port.redirected):
         backing = Backing(namespace, "", port.port, ingress_name(route.component, route.application, port, host))
         if host in port.redirected:

@@ -71,7 +71,9 @@ def _all_silent(context: EnvironmentContext, doors: Sequence[Entrance]) -> bool:
 
 
 def _request(route: Route, entrance: Entrance) -> Request:
-    return route.request(entrance.public, _SECONDS)._replace(verify=route.tls and bool(route.host))
+    return route.request(entrance.public, _SECONDS)._replace(
+        verify=route.tls and bool(route.host) and not route.self_signed
+    )
 
 
 async def _resolve(name: str) -> frozenset[str] | None:

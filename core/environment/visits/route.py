@@ -48,7 +48,7 @@ class Route:
     Service is checked. A `public` route is meant for everybody. With `ingress`, it leads through the ingress
     controller, which picks it by `host` and a path's `prefix`; `tls` is HTTPS at the entrance. A container of a Docker
     host listens at `container`. The environment's firewall keeps some visitors from a `limited` route, and all from a
-    `closed` one.
+    `closed` one. Nobody has been asked for a certificate of a `self_signed` one.
     """
 
     component: str
@@ -65,6 +65,7 @@ class Route:
     limited: bool = False
     closed: bool = False
     prefix: str = ""
+    self_signed: bool = False
 
     @property
     def name(self) -> str:

@@ -33,7 +33,12 @@ def fill_template(template: Any, values: Values) -> Any:
 
 def host_values(host: str, scheme: str) -> Values:
     """The placeholders of an entry with the parameters `host` and `scheme`; all are None without a host name."""
-    values = {"host-name": host, "host-scheme": scheme, "host-url": f"{scheme}://{host}"}
+    values = {
+        "host-name": host,
+        "host-scheme": scheme,
+        "host-url": f"{scheme}://{host}",
+        "host-https": scheme == "https",
+    }
     return values if host else dict.fromkeys(values)
 
 

@@ -19,7 +19,7 @@ def enabled_addons(declaration: Declaration, cluster: str, offered: Collection[s
     """The names of a cluster's add-ons in a cloud with the `offered` services.
 
     By default, a port's host name enables the ingress controller, and storage enables Cinder if the cloud has it.
-    "nginx" and "paths" are features of the ingress controller; it has them only if needed, as they restart it.
+    "nginx", "paths" and "redirect" are features of the ingress controller, which restarts to get one.
     """
     [addons] = (declared.addons for declared in declaration.clusters() if declared.name == cluster)
     ports = [port for pod in declaration.pods(cluster) for each in pod.applications for port in each.ports if port.host]
@@ -27,9 +27,10 @@ def enabled_addons(declaration: Declaration, cluster: str, offered: Collection[s
     ingress = bool(ports) or nginx if addons.ingress is None else addons.ingress
     nginx = ingress and (nginx or any(port.redirected or needs_nginx(port) for port in ports))
     paths = ingress and any(port.paths != ("/",) for port in ports)
+    redirect = ingress and any(port.https_only for port in ports)
     has_volumes = declaration.provider.SERVES_CLUSTERS and "cinder" in offered
     cinder = addons.storage and has_volumes if addons.cinder is None else addons.cinder
-    switches = addons.model_dump() | {"ingress": ingress, "nginx": nginx, "paths": paths}
+    switches = addons.model_dump() | {"ingress": ingress, "nginx": nginx, "paths": paths, "redirect": redirect}
     switches |= {"cinder": cinder, "snapshots": cinder}
     return frozenset(name for name, enabled in switches.items() if enabled)
 

@@ -33,7 +33,8 @@ class ApplicationPort(Declared):
     """A port that a container listens on, and the scope in which it is visible.
 
     With a `host`, an Ingress publishes it under these names, at and below each `path`, and sends visitors of the names
-    in `redirect_from` to the first one; `annotations` are those of the Ingress. Otherwise, `published` may choose its
+    in `redirect_from` to the first one; `annotations` are those of the Ingress. With `https_only`, HTTP is redirected even
+    without `acme`. Without a `host`, `published` may choose its
     number outside. Without `check`, it gets no requests from Gondolier, and does not count for the health.
     """
 
@@ -47,6 +48,7 @@ class ApplicationPort(Declared):
     annotations: dict[AnnotationKey, Content] = Field(
         default_factory=dict, exclude_if=_is_unset, description="a mapping of annotation to text"
     )
+    https_only: Boolean = Field(False, exclude_if=_is_unset, description="true or false")
     published: PortNumber | None = Field(None, exclude_if=_is_unset)
     check: Boolean = Field(True, exclude_if=lambda value: value, description="true or false")
 
@@ -78,6 +80,8 @@ class ApplicationPort(Declared):
             raise invalid_value("annotations only for a port with a `host`: they are those of its Ingress")
         if (self.path or self.redirect_from) and not self.host:
             raise invalid_value(f"`{'path' if self.path else 'redirect_from'}` only for a port with a `host`")
+        if self.https_only and not self.host:
+            raise invalid_value("`https_only` only for a port with a `host`")
         if self.published and self.host:
             raise invalid_value("`published` only for a port without a `host`: host names have the ports 80 and 443")
         if self.published and self.scope < Scope.CLOUD:

@@ -109,7 +109,8 @@ def _named_endpoints(
     served = {name for (kind, name), row in live.items() if kind == "Ingress" and not _lacks_address(row)}
     for application in pod.applications:
         for port in application.ports:
-            numbers = (_HTTPS, _HTTP) if context.has_acme or is_left_to_cert_manager(port) else (_HTTP,)
+            has_tls = context.has_acme or port.https_only or is_left_to_cert_manager(port)
+            numbers = (_HTTPS, _HTTP) if has_tls else (_HTTP,)
             hosts = (host for host in port.hosts if ingress_name(pod.name, application.name, port, host) in served)
             for host, path, number in product(map(concrete_name, hosts), port.paths, numbers):
                 place = pod.name, application.name, host, number

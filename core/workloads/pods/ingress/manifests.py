@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from core.cluster.openings import ENTRY_POINTS
@@ -90,10 +90,10 @@ def _rule(port: ApplicationPort, host: str, target: Target) -> dict[str, Any]:
 
 
 def _annotations(port: ApplicationPort, host: str, serving: Serving) -> dict[str, str]:
+    serving = replace(serving, https=serving.https or port.https_only)
     if host in port.redirected:
         return _redirection(port, serving)
     if serving.own_ingress and needs_nginx(port):
-        # As for other ports, only `acme` ends plain HTTP.
         return {f"{PREFIX}ssl-redirect": str(serving.https).lower()} | port.annotations
     entry_points = {ENTRY_POINTS: "websecure"} if serving.https else {}
     return entry_points | (_AFTER_NAMES if "*" in host else {}) | port.annotations
