@@ -1,6 +1,7 @@
 """Keeps machines outside the cluster from its pods, its Services and the pod network's tunnel.
 
-A node forwards packets, so without these rules a neighbour needs only a route through it.
+A node forwards packets, so without these rules a neighbour needs only a route through it. They also keep pods
+from the cloud's metadata service.
 """
 
 from __future__ import annotations

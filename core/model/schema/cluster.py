@@ -115,6 +115,7 @@ class KubernetesCluster(BaseComponent):
     network: Network = Field("calico", description="one of calico, flannel, none")
     kube_proxy: Boolean = Field(True, description=_FLAG)
     wireguard: Boolean = Field(False, description=_FLAG)
+    metadata_service: Boolean = Field(False, description=_FLAG)
     dns: Boolean = Field(True, description=_FLAG)
     dns_domain: DnsName = "cluster.local"
     nameservers: tuple[Annotated[Address, AfterValidator(_nameserver)], ...] = Field(
