@@ -7,7 +7,6 @@ provider:
       user: root
       key_file: ~/.ssh/id_ed25519
       host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAB
-firewall: {}                          # strangers reach only SSH, the API and public ports
 components:
   - kind: KubernetesCluster
     name: alpha

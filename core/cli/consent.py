@@ -7,7 +7,7 @@ from typing import TypeVar
 
 import click
 
-from core.api.home.losses import Consent, Loss, NotAccepted, loss_lines, names_to_accept
+from core.api.home.losses import Consent, Loss, NotAccepted, fate, loss_lines, names_to_accept
 from core.cli.output import say
 from core.cli.prompts import ask, at_terminal
 
@@ -39,7 +39,7 @@ async def with_consent(accepted: Collection[str], attempt: Callable[[Consent], A
 
 
 async def _are_typed(losses: Sequence[Loss]) -> bool:
-    say("\n".join(["This will be lost for good:", *(f"  {line}" for line in loss_lines(losses))]), err=True)
+    say("\n".join([f"This will be {fate(losses)}:", *(f"  {line}" for line in loss_lines(losses))]), err=True)
     for name in names_to_accept(losses):
         if (await ask(f"Type {name} to accept its loss: ")).strip() != name:
             return False

@@ -108,3 +108,9 @@ async def losses_of(step: Step) -> tuple[Loss, ...]:
 def unknown_loss(step: Step, reason: str) -> Loss:
     """A placeholder for the losses of a step that cannot determine them."""
     return Loss("unknown", step.id, f'what "{step.title}" would lose is unknown: {reason}')
+
+
+def fate(losses: Iterable[Loss]) -> str:
+    """What happens to these, for a heading."""
+    fates = ("closed" if loss.kind == "port" else "lost for good" for loss in losses)
+    return " or ".join(sorted(set(fates)))

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from core.engine.changes import describe_count, diff_text, list_changes, summarise
-from core.engine.consent import NOTHING_ACCEPTED, Consent, NotAccepted, accepting_options, losses_of
+from core.engine.consent import NOTHING_ACCEPTED, Consent, NotAccepted, accepting_options, fate, losses_of
 from core.engine.early_probes import EarlyProbe
 from core.engine.events import ApplyStarted, Outcome, StepFinished, StepRetried, StepStarted
 from core.engine.journal import Journal
@@ -160,7 +160,7 @@ class Execution:
     def _announce(self, losses: Sequence[Loss]) -> None:
         for loss in losses:
             if loss not in self._announced:
-                label = "possible loss" if loss.kind == "unknown" else "lost for good"
+                label = "possible loss" if loss.kind == "unknown" else fate([loss])
                 self._report()(f"{label}: {loss.name}: {loss.text}", "warning")
         self._announced.update(losses)
 

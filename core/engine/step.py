@@ -21,7 +21,7 @@ class Change:
 
     `subject` is the changed object ("file /etc/hosts", "unit etcd.service", "machine kube-2"). `before` and `after`
     are the texts to compare line by line, both empty if there are none. They never contain the content of a `secret`
-    change. `opens` are the ports that it opens to others, or to more of them.
+    change. `opens` are the ports that it opens to others, or to more of them; `closes` is the opposite.
     """
 
     action: Action
@@ -30,6 +30,7 @@ class Change:
     after: str = ""
     secret: bool = False
     opens: tuple[Opening, ...] = ()
+    closes: tuple[Opening, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,13 +39,17 @@ class Loss:
 
     `name` is what a user types to accept it, a path from the component down: "alpha" for a cluster,
     "alpha/default/ledger" for a claim, "box/data" for a Docker volume, "alpha/shop/secret/token" for an object that
-    Gondolier did not create. `text` is a sentence that says what is lost, and why. The kind is "unknown" if a step
-    cannot determine its losses.
+    Gondolier did not create. `text` is a sentence that says what is lost, and why. A "port" of somebody else
+    that closes needs the same consent. The kind is "unknown" if a step cannot determine its losses.
     """
 
-    kind: Literal["cluster", "host", "claim", "volume", "object", "unknown"]
+    kind: Literal["cluster", "host", "claim", "volume", "object", "port", "unknown"]
     name: str
     text: str
+
+
+def closed_port(component: str, machine: str, port: int, protocol: str, text: str) -> Loss:
+    return Loss("port", f"{component}/{machine}:{port}/{protocol.upper()}", text)
 
 
 class Report(Protocol):

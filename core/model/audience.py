@@ -31,6 +31,7 @@ class Audience:
     has_gateways: bool = False
     is_balancing: bool = False
     firewall: Firewall | None = None
+    open_ports: tuple[str, ...] = ()
 
     def of_port(self, port: ApplicationPort, number: int) -> Sources:
         """Who reaches a port of the document from outside, if it is published with this number."""
@@ -84,4 +85,4 @@ def audience_of(declaration: Declaration, place: str) -> Audience:
     admitted |= {(port, "TCP") for port in ingress_ports(declaration, place)}
     is_balancing = cluster.gateways.load_balancers and not cluster.addons.octavia
     audience = Audience(place, public, cloud, other, frozenset(admitted), firewall=declaration.firewall)
-    return replace(audience, has_gateways=True, is_balancing=is_balancing)
+    return replace(audience, has_gateways=True, is_balancing=is_balancing, open_ports=cluster.gateways.open_port_names)

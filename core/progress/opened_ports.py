@@ -1,4 +1,4 @@
-"""The ports that a plan opens, in words."""
+"""The ports that a plan opens or closes, in words."""
 
 from __future__ import annotations
 
@@ -36,9 +36,14 @@ def by_audience(openings: Iterable[Opening]) -> dict[str, list[str]]:
     }
 
 
-def opening_lines(openings: Iterable[Opening]) -> list[str]:
-    """A line for each thing that is opened."""
-    return [f"opens {text} {audience}".strip() for audience, texts in by_audience(openings).items() for text in texts]
+def opening_lines(opens: Iterable[Opening], closes: Iterable[Opening] = ()) -> list[str]:
+    """A line for each thing that is opened or closed."""
+    return [
+        f"{verb} {text} {audience}".strip()
+        for verb, openings in (("opens", opens), ("closes", closes))
+        for audience, texts in by_audience(openings).items()
+        for text in texts
+    ]
 
 
 def _each_port_once(openings: Iterable[Opening]) -> list[Opening]:

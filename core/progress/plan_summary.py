@@ -1,4 +1,4 @@
-"""The summary of a plan: what is created, changed, restarted, removed, opened and lost.
+"""The summary of a plan: what is created, changed, restarted, removed, opened, closed and lost.
 
 The summary follows from the steps alone, so the plans that a server has stored have one too.
 """
@@ -6,19 +6,20 @@ The summary follows from the steps alone, so the plans that a server has stored 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Literal, NamedTuple, get_args
 
 from core.api.home.losses import names_to_accept
 from core.api.home.runs import PlanChange, PlanStep
 from core.model.phases import Phase, Stage
+from core.model.ports.opening import Opening
 from core.progress.opened_ports import by_audience
 from core.progress.stages import phase_of
 from core.support.errors import NOT_KNOWN_YET
 from core.support.spelling import counted, listed
 
-Verb = Literal["Creates", "Removes", "Changes", "Restarts", "Opens", "Loses"]
+Verb = Literal["Creates", "Removes", "Changes", "Restarts", "Opens", "Closes", "Loses"]
 
 NOTHING = "nothing"
 
@@ -50,14 +51,15 @@ def plan_summary(steps: Sequence[PlanStep]) -> dict[Verb, str]:
     staying = {effect.machine for effect in effects if effect.verb == "Changes"}
     if not phrases["Restarts"] and any(step.target in staying and _is_undecided(step) for step in steps):
         phrases["Restarts"] = _NOTHING_KNOWN
-    phrases["Opens"] = _opened(steps)
+    phrases["Opens"] = _ports(opening for step in steps for opening in step.opens or ())
+    phrases["Closes"] = _ports(opening for step in steps for opening in step.closes)
     if any(step.opens is None for step in steps):
         del phrases["Opens"]
     return {verb: phrase or nothing for verb, phrase in phrases.items() if phrase or verb in _ALWAYS}
 
 
-def _opened(steps: Sequence[PlanStep]) -> str:
-    audiences = by_audience(opening for step in steps for opening in step.opens or ())
+def _ports(openings: Iterable[Opening]) -> str:
+    audiences = by_audience(openings)
     return "; ".join(": ".join(filter(None, (audience, listed(texts)))) for audience, texts in audiences.items())
 
 
@@ -88,7 +90,8 @@ def _effects(steps: Sequence[PlanStep]) -> Iterator[_Effect]:
     )
     if drained:
         yield _Effect("Restarts", f"{counted(len(drained), 'drained pod')} ({listed(drained, 3)})")
-    yield from (_Effect("Loses", name) for name in names_to_accept([loss for step in steps for loss in step.losses]))
+    losses = [loss for step in steps for loss in step.losses if loss.kind != "port"]
+    yield from (_Effect("Loses", name) for name in names_to_accept(losses))
     subjects = (change.subject for step in steps for change in step.changes)
     yield from (_Effect("Loses", subject) for subject in subjects if subject.startswith(_EMPTIED))
 

@@ -9,23 +9,18 @@ from core.model.audience import Audience
 from core.model.ports.endpoint import Endpoint
 from core.model.ports.opening import GATEWAYS, HOST, Opening, newly_open
 from core.model.schema.container import Application, ApplicationPort
-from core.model.schema.declaration import Declaration
 from core.model.schema.scope import Scope
 
 
-async def scope_advice(document: Declaration, component: str, *applications: Application) -> list[str]:
-    """Warnings about the ports of scope `cloud` that the provider leaves as open as public ones."""
-    has_machines = not document.provider.HAS_CLUSTER
-    remedy = (
-        "add `firewall: {}` to the document" if has_machines else "keep others out with a firewall in front of them"
-    )
+async def scope_advice(component: str, *applications: Application) -> list[str]:
+    """Warnings about the ports of scope `cloud` in a kubeconfig's cluster, where they are as open as public ones."""
     return [
-        f"{component}/{application.name}: the provider {document.provider.kind} cannot enforce the scope `cloud`, so "
+        f"{component}/{application.name}: the provider kubeconfig cannot enforce the scope `cloud`, so "
         f"everybody who reaches the machines reaches port {port.port}/{port.protocol} – "
-        f"{remedy}, or set the scope to `internal`"
+        "keep others out with a firewall in front of them, or set the scope to `internal`"
         for application in applications
         for port in application.ports
-        if port.scope is Scope.CLOUD and not (document.provider.LIMITS_CLOUD_SCOPE or document.firewall)
+        if port.scope is Scope.CLOUD
     ]
 
 

@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from core.api.home.losses import loss_lines, names_to_accept
+from core.api.home.losses import fate, loss_lines, names_to_accept
 from tui.dialogs.ask import AskScreen
 from tui.dialogs.form import Field, confirmation_field
 from tui.dialogs.question import Question
@@ -65,7 +65,9 @@ def loss_question(environment: str, losses: Sequence[Loss]) -> Question:
     if len(lines) > _MAX_LISTED:
         sentences.append((f"and {len(lines) - _MAX_LISTED} more", "dim"))
     sentences.append(("Type each name to accept its loss.", "text"))
-    return Question(f"Lost for good in {environment}", sentences, "Accept and continue", defaults_to_no=True)
+    return Question(
+        f"{fate(losses).capitalize()} in {environment}", sentences, "Accept and continue", defaults_to_no=True
+    )
 
 
 def loss_fields(losses: Sequence[Loss]) -> list[Field]:

@@ -8,7 +8,13 @@ from core.progress.plan_summary import NOTHING, Verb
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.text import Line, Span, Tone, wrap_text
 
-_VERB_TONES: Mapping[Verb, Tone] = {"Restarts": "warn", "Removes": "warn", "Opens": "warn", "Loses": "bad"}
+_VERB_TONES: Mapping[Verb, Tone] = {
+    "Restarts": "warn",
+    "Removes": "warn",
+    "Opens": "warn",
+    "Closes": "warn",
+    "Loses": "bad",
+}
 
 
 def summary_lines(summary: Mapping[Verb, str], width: int, glyphs: Glyphs) -> Iterator[Line]:

@@ -35,7 +35,6 @@ class DocumentForm:
         self._data: dict[str, Any] = document if isinstance(document, dict) else {}
         self._text, self._first_data = text, self._data
         self._presets_protection = self.at(_PROVIDER) == "simulated" and self.at(_PROTECTED) is None
-        self._presets_firewall = self.at(_PROVIDER) == "simulated" and self.at(_FIREWALL) is None
 
     @property
     def text(self) -> str:
@@ -89,7 +88,6 @@ class DocumentForm:
         if entry.path[-1] == "kind":
             self._remove_other_fields(entry.path[:-1])
         self._preset_protection(entry.path)
-        self._preset_firewall(entry.path)
 
     def _change(self, path: Path, value: Any) -> None:
         """Emptying the firewall's last field gives it its defaults, and does not remove it."""
@@ -98,27 +96,16 @@ class DocumentForm:
             self._data = _with_value(self._data, _FIREWALL, {})
 
     def edited(self, text: str) -> DocumentForm:
-        """The form for the editor's text; a change from simulated to real machines adds the lines that protect them."""
+        """The form for the editor's text; a change from simulated to real machines adds the line that protects them."""
         form = DocumentForm(text)
         if self.at(_PROVIDER) != "simulated" or form.at(_PROVIDER) in ("simulated", None):
             return form
-        form = form.with_line(_PROTECTED, "true") if self._presets_protection else form
-        return form.with_line(_FIREWALL, "{}") if self._presets_firewall and form.has_own_machines else form
+        return form.with_line(_PROTECTED, "true") if self._presets_protection else form
 
     def with_line(self, path: Path, value: str) -> DocumentForm:
         """The form with a last line for a field that it lacks, if the text can be continued so."""
         longer = DocumentForm(self._text.removesuffix("\n") + f"\n{path[0]}: {value}\n")
         return longer if self.at(path) is None and longer.at(path) is not None else self
-
-    @property
-    def has_own_machines(self) -> bool:
-        return bool(self.at(_PROVIDER) == "inventory")
-
-    def _preset_firewall(self, changed: Path) -> None:
-        """Give existing machines a firewall, unless the user has decided; other providers have their own."""
-        self._presets_firewall &= changed[:1] != _FIREWALL
-        if self._presets_firewall and changed == _PROVIDER and self.at(_FIREWALL) in (None, {}):
-            self._data = _with_value(self._data, _FIREWALL, {} if self.has_own_machines else None)
 
     def _preset_protection(self, changed: Path) -> None:
         """Protect an environment that changes from simulated to real machines, unless the user has decided."""

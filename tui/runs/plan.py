@@ -120,7 +120,7 @@ def _steps(steps: Sequence[PlanStep], opened: frozenset[str], width: int, glyphs
             lead = Span("      "), glyphs.mark("failed" if step.refused else "unknown"), Span(" ")
             lines = wrap_text(lead, glyphs.fold(step.trouble), width, "bad" if step.refused else "warn")
             yield from (PlanRow(line, step.id) for line in lines)
-        for text in opening_lines(step.opens or ()):
+        for text in opening_lines(step.opens or (), step.closes):
             lines = wrap_text((Span("      > ", "warn"),), glyphs.fold(text), width, "warn")
             yield from (PlanRow(line, step.id) for line in lines)
         yield from _changes(step, step.id in opened, width, glyphs)

@@ -6,6 +6,7 @@ from core.engine.consent import (
     Consent,
     NotAccepted,
     accepting_options,
+    fate,
     loss_lines,
     names_to_accept,
 )
@@ -18,6 +19,7 @@ __all__ = [
     "Loss",
     "NotAccepted",
     "accepting_options",
+    "fate",
     "loss_lines",
     "names_to_accept",
 ]

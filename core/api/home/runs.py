@@ -35,6 +35,7 @@ class PlanStep:
     `seconds` is the duration of earlier steps of this type, None if there were none. `advice` is what to know before,
     `losses` what the step would lose for good. A run is certain to fail at a step that is `refused`.
     `opens` are the ports that it opens or widens; None in the plans of releases that did not determine them.
+    `closes` are those that it closes or narrows.
     """
 
     id: str
@@ -49,6 +50,7 @@ class PlanStep:
     losses: tuple[Loss, ...] = ()
     refused: bool = False
     opens: tuple[Opening, ...] | None = None
+    closes: tuple[Opening, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

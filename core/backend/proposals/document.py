@@ -32,7 +32,6 @@ _COMMENTS = {
     "cloud": "the entry in clouds.yaml",
     "boot_volume": "GiB, in place of the flavor's disk",
     "access": "who may reach SSH and the Kubernetes API",
-    "firewall": "strangers reach only SSH, the API and public ports",
     "control_plane": "1, 3 or 5",
     "workers": "with 0, the control planes run the pods",
     "pools": "workers beside them",
@@ -86,8 +85,6 @@ def document_text(request: ProposalRequest, site: Site, conversion: Conversion |
     settings = {_path(path): _value(text) for path, text in request.settings.items()}
     is_trial = site.provider["kind"] == "simulated"
     data = {"environment": request.environment, **({} if is_trial else {"protected": True}), "provider": site.provider}
-    # A cloud has its security groups.
-    data |= {"firewall": {}} if site.provider["kind"] == "inventory" else {}
     components = list(docker_hosts(site)) if request.docker else [_cluster(request, site)]
     for path, value in settings.items():
         if (path[0] in ("provider", "backups") and path[1:]) or path[0] == "firewall":

@@ -319,9 +319,12 @@ def _entries(
     machines: Mapping[str, Machine], addresses: Mapping[str, str], roles: Mapping[str, str], encryption: Encryption
 ) -> Iterator[Fields]:
     for name, machine in machines.items():
+        # A name with a dot may be public, for which a cluster would have to decide on WireGuard.
+        address = str(machine.login.fields["address"])
+        is_evident = addresses.get(name) == machine.ssh_address and (is_address(address) or "." not in address)
         fields = {
             **machine.login.fields,
-            "node_address": addresses.get(name) if addresses.get(name) != machine.ssh_address else None,
+            "node_address": None if is_evident else addresses.get(name),
             "wireguard_address": encryption.behind_nat.get(addresses.get(name, "")),
             "roles": [roles[name]] if name in roles else None,
         }

@@ -43,8 +43,9 @@ def _step(planned: PlannedStep, seconds: float | None) -> PlanStep:
     changes = tuple(_change(change) for change in planned.changes)
     identity = (step.id, step.component, step.target, step.phase.stored, step.title)
     opens = tuple(dict.fromkeys(opening for change in planned.changes for opening in change.opens))
+    closes = tuple(dict.fromkeys(opening for change in planned.changes for opening in change.closes))
     return PlanStep(
-        *identity, planned.trouble, changes, seconds, planned.advice, planned.losses, planned.refused, opens
+        *identity, planned.trouble, changes, seconds, planned.advice, planned.losses, planned.refused, opens, closes
     )
 
 

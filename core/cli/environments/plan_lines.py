@@ -8,7 +8,7 @@ import textwrap
 from dataclasses import asdict, replace
 from typing import TYPE_CHECKING, Any
 
-from core.api.home.losses import WRITES_SINCE, accepting_options, loss_lines
+from core.api.home.losses import WRITES_SINCE, accepting_options, fate, loss_lines
 from core.api.home.plans import Plan
 from core.api.home.reports import ACTION_SYMBOLS
 from core.api.home.runs import SIMULATED, PlanStep
@@ -104,7 +104,7 @@ def _step_lines(step: PlanStep) -> list[str]:
     if step.trouble:
         lines.append(f"    {'refused:' if step.refused else '?'} {step.trouble}")
     lines += [f"    ! {text}" for text in step.advice]
-    lines += [f"    > {text}" for text in opening_lines(step.opens or ())]
+    lines += [f"    > {text}" for text in opening_lines(step.opens or (), step.closes)]
     for change in step.changes:
         hidden = "  (content hidden)" if change.secret else ""
         lines.append(f"    {ACTION_SYMBOLS[change.action]} {change.action} {change.subject}{hidden}")
@@ -116,7 +116,7 @@ def _closing_lines(plan: Plan) -> list[str]:
     lines = []
     if losses := [loss for step in plan.steps for loss in step.losses]:
         listed = (f"  {line}" for line in loss_lines(losses))
-        lines += ["", "LOST FOR GOOD:", *listed]
+        lines += ["", f"{fate(losses).upper()}:", *listed]
         if all(loss.text.startswith(WRITES_SINCE) for loss in losses):
             lines.append(_KEEPING)
         lines.append(f"To accept this without a question: {accepting_options(losses)}")

@@ -52,14 +52,21 @@ PACKAGES = ("haproxy", "nftables", "conntrack", "python3", "procps")
 
 
 def gateway_state(
-    *, node: str, server: str, authority: bytes, certificate: bytes, key: bytes, reserved: Iterable[str | int] = ()
+    *,
+    node: str,
+    server: str,
+    authority: bytes,
+    certificate: bytes,
+    key: bytes,
+    reserved: Iterable[str | int] = (),
+    open_ports: Iterable[str] = (),
 ) -> DesiredState:
     """The desired state of a gateway, without HAProxy's configuration, which only the agent writes.
 
     `server` is the API's URL; `certificate` and `key` (PEM) belong to a client in the group that `gateway_rbac`
     grants access; `reserved` are ports in addition to `RESERVED_PORTS`, such as 8080 or "5353/UDP".
     """
-    configuration = _configuration(node, server, [*RESERVED_PORTS, *map(str, reserved)])
+    configuration = _configuration(node, server, [*RESERVED_PORTS, *map(str, reserved)]) | {"open_ports": [*open_ports]}
     return DesiredState(
         # procps: the distribution's haproxy.service reloads with /bin/kill.
         packages=PACKAGES,

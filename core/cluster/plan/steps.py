@@ -43,6 +43,7 @@ def _gateway_state(blueprint: Blueprint, node: Node) -> DesiredState:
         certificate=pair.certificate,
         key=pair.key,
         reserved=[*challenges, *([f"{WIREGUARD_PORT}/UDP"] if blueprint.cluster.wireguard else ())],
+        open_ports=blueprint.cluster.gateways.open_port_names,
     )
     return combine([state, shared_address_state(blueprint, node)])
 

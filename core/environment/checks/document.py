@@ -7,6 +7,7 @@ from core.catalogue import library
 from core.model.base import dotted_path
 from core.model.catalogue.expansion import expand
 from core.model.checks.addresses import misleading_addresses
+from core.model.checks.encryption import undecided_encryption
 from core.model.checks.exempt_machines import unknown_exemptions
 from core.model.checks.futile_values import futile_values
 from core.model.checks.host_paths import host_path_contradictions
@@ -29,6 +30,7 @@ def find_mistakes(declaration: Declaration) -> list[Contradiction]:
         *annotation_contradictions(declaration),
         *worded_sysctls(declaration),
         *unknown_exemptions(declaration),
+        *undecided_encryption(declaration),
         *mistakes,
     ]
 

@@ -1,22 +1,19 @@
-"""What a plan says of a firewall: what it opens and closes, and that there is none."""
+"""What a plan says of a firewall: what it opens and closes."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from ipaddress import ip_address, ip_network
 
-from core.cluster.agent.gondolier_gateway.decisions import publications
 from core.cluster.agent.gondolier_gateway.objects import service_of
 from core.cluster.context import ClusterContext
 from core.cluster.firewall.listeners import Listeners
 from core.cluster.firewall.rules import API, DECLARED, SSH, OpenPorts, Rules
-from core.engine.step import Step
-from core.environment.context import EnvironmentContext
+from core.cluster.plan.served_ports import served_ports
 from core.model.audience import Audience, admitted_sources
-from core.model.phases import Phase
 from core.model.ports.opening import ANYWHERE, CONTROL_PLANES, GATEWAYS, HOST, MACHINES, Opening, newly_open
-from core.model.schema.strings import is_address, is_public
+from core.model.schema.strings import is_address
 from core.providers.machine_context import Node
 
 Ports = Mapping[tuple[str, int], str]
@@ -24,10 +21,10 @@ Ports = Mapping[tuple[str, int], str]
 
 _PLACES = {SSH: MACHINES, API: CONTROL_PLANES, DECLARED: MACHINES}
 _DHCP = (("udp", 68), ("udp", 546))
-_OF_PUBLISHED_PORTS = ("haproxy",)
-"""Its ports are named after their Services."""
-
-_WARNED = (Phase.CREATE, Phase.INTERNAL, Phase.DOCKER_ENGINE, Phase.ENDPOINTS, Phase.MANIFESTS, Phase.RELEASE)
+_OF_THE_SYSTEM = ("systemd-", "avahi-daemon", "chronyd", "ntpd")
+"""Most machines come with these, as clients. The kernel cuts the name of a program after 15 characters."""
+_OF_NODES = ("haproxy", "kube", "etcd", "containerd", "calico", "bird", "flanneld")
+"""Gondolier's own; the ports of HAProxy are named after their Services."""
 
 
 def opened(audience: Audience, before: Sequence[OpenPorts], after: Sequence[OpenPorts]) -> tuple[Opening, ...]:
@@ -52,37 +49,34 @@ def everything(place: str) -> Opening:
     return Opening(f"every port of {place}", "", None, MACHINES, place, (ANYWHERE,))
 
 
-def closed(node: Node, ports: Ports, before: Sequence[OpenPorts] | None, rules: Rules) -> Iterator[str]:
-    """A warning about the ports in use that were open; `before` is None if the machine has no firewall yet."""
+def closed(ports: Ports, before: Sequence[OpenPorts] | None, rules: Rules) -> Ports:
+    """Those of the ports that the rules close; `before` is None if the machine has no firewall yet.
+
+    A port that the document has published, and does not any more, is nobody else's.
+    """
     inside = rules.cluster.traffic if rules.cluster else ()
     of_cluster = [OpenPorts("", row.protocol, row.first, row.last, ()) for row in inside if row.first and row.last]
-    names = [
-        f"{port}/{protocol.upper()} ({user})"
-        for (protocol, port), user in sorted(ports.items())
-        if before is None or any(row.has(protocol, port) for row in before)
-        if not any(row.has(protocol, port) for row in (*rules.open_ports, *of_cluster))
-    ]
-    if names:
-        yield f"the firewall closes on {node.name}: {', '.join(names)} – list in `firewall.ports` what must stay open"
+    return {
+        key: user
+        for key, user in sorted(ports.items())
+        if before is None or any(row.has(*key) for row in before if row.purpose == DECLARED)
+        if not any(row.has(*key) for row in (*rules.open_ports, *of_cluster))
+    }
 
 
-def listening(listeners: Listeners, *, is_node: bool) -> Ports:
-    programs = listeners.programs.items()
-    return {key: name for key, name in programs if key not in _DHCP and not (is_node and name in _OF_PUBLISHED_PORTS)}
+def of_other_programs(listeners: Listeners, *, is_node: bool) -> Ports:
+    exempt = (*_OF_THE_SYSTEM, *(_OF_NODES if is_node else ()))
+    return {key: name for key, name in listeners.programs.items() if key not in _DHCP and not name.startswith(exempt)}
 
 
 async def service_ports(cluster: ClusterContext, node: Node) -> Ports:
-    """The ports that Services have on a node, most of which have no socket."""
+    """The ports that Services have on a node, most of which have no socket. Nobody uses a load balancer's node port."""
     services = [service_of(dict(item)) for item in await cluster.listed("/api/v1/services")]
-    balancing = cluster.blueprint.cluster.gateways.load_balancers
-    published = publications(services, (), (), (), balancing) if node.is_gateway else []
+    of_nodes = (each for each in services if not each.load_balancer)
+    served = await served_ports(cluster, node) if node.is_gateway else {}
     return {
-        **{(kind.lower(), port): f"node port of {each}" for each in services for port, kind in each.node_ports},
-        **{
-            (each.protocol.lower(), each.port): f"service {each.namespace}/{each.name}"
-            for each in published
-            if each.has_port
-        },
+        **{(kind.lower(), port): f"the node port of {each}" for each in of_nodes for port, kind in each.node_ports},
+        **{(protocol.lower(), port): service for (protocol, port), service in served.items()},
     }
 
 
@@ -91,31 +85,3 @@ def is_shut_out(client: str, rules: Rules) -> bool:
     sources = [*rules.machines, *(source for row in rules.own if row.purpose == SSH for source in row.sources)]
     address = ip_address(client) if is_address(client) else None
     return address is not None and not address.is_loopback and not any(address in ip_network(s) for s in sources)
-
-
-def with_missing_firewall_warning(context: EnvironmentContext, steps: Iterable[Step]) -> list[Step]:
-    """The steps, of which those that bring machines or ports warn if nothing filters for a public address."""
-    environment = context.environment
-    if environment.firewall or environment.provider.LIMITS_CLOUD_SCOPE or not (public := _public_addresses(context)):
-        return list(steps)
-    text = (
-        f"there is no firewall, so everybody who reaches {public[0]}{' and the other machines' * (len(public) > 1)} "
-        "reaches whatever listens there, also etcd, kubelets and node ports – add `firewall: {}` to the document"
-    )
-    text = text if environment.clusters() else text.replace(", also etcd, kubelets and node ports", "")
-    return [_warning(step, text) if step.phase in _WARNED else step for step in steps]
-
-
-def _public_addresses(context: EnvironmentContext) -> list[str]:
-    """A name with a dot may well be public; one without is an alias or a neighbour's."""
-    logins = [login.address for login in context.environment.provider.logins.values()]
-    known = (address for facts in context.facts.values() for address in facts.addresses)
-    public = [host for host in logins if (is_public(host) if is_address(host) else "." in host)]
-    return public or [address for address in known if is_public(address)][:1]
-
-
-def _warning(step: Step, text: str) -> Step:
-    async def advice() -> Sequence[str]:
-        return [*(await step.advice() if step.advice else ()), text]
-
-    return replace(step, advice=advice)

@@ -11,7 +11,7 @@ from core.cluster.firewall.rules import NAME, SSH, OpenPorts, Rules, firewall_st
 from core.cluster.firewall.tables import load_tables, service_state, table_path, without_table
 from core.cluster.firewall.trial import TRIAL_SECONDS, end_trials, passes_trial
 from core.cluster.nodes.former_gateways import has_gateway_agent
-from core.engine.step import Change, Report, Step
+from core.engine.step import Change, Loss, Report, Step, closed_port
 from core.environment.access.addresses import host_connection_name
 from core.environment.context import EnvironmentContext
 from core.environment.firewall import advice
@@ -21,6 +21,8 @@ from core.machines.ssh.connection import Connection
 from core.machines.state import DesiredState
 from core.model.audience import audience_of
 from core.model.phases import Phase
+from core.model.ports.opening import MACHINES, Opening
+from core.model.schema.scope import Scope
 from core.providers.base import ReservesHosts
 from core.providers.machine_context import MachineContext, Node
 from core.support.errors import Trouble
@@ -89,7 +91,8 @@ class _Firewall:
             await self._try_if_ssh_changes(phase, report)
             await files.apply(changes, report)
 
-        return replace(files, probe=probe, apply=apply, advice=self._advice if phase is Phase.FIREWALL else None)
+        step = replace(files, probe=probe, apply=apply)
+        return replace(step, advice=self._advice, losses=self._losses) if phase is Phase.FIREWALL else step
 
     def _state(self) -> DesiredState:
         return firewall_state(self.rules)
@@ -128,16 +131,36 @@ class _Firewall:
         if change.subject != f"file {_PATH}":
             return change
         audience = audience_of(self.context.environment, self.site.component)
-        return replace(change, opens=advice.opened(audience, await self._installed() or (), self.rules.open_ports))
+        before, after = await self._installed() or (), self.rules.open_ports
+        others = (
+            Opening(user, protocol.upper(), port, MACHINES, audience.place, audience.other)
+            for (protocol, port), user in (await self._closed_for_others()).items()
+        )
+        closes = (*advice.opened(audience, after, before), *others)
+        return replace(change, opens=advice.opened(audience, before, after), closes=closes)
+
+    async def _closed_for_others(self) -> advice.Ports:
+        """The ports in use that close, and that the document has not published. A provider may have closed them."""
+        site, listeners = self.site, await self._survey()
+        if not audience_of(self.context.environment, site.component).other:
+            return {}
+        ports = dict(advice.of_other_programs(listeners, is_node=isinstance(site, ClusterContext) and site.api_exists))
+        ports |= await advice.service_ports(site, self.node) if isinstance(site, ClusterContext) else {}
+        endpoints = self.context.store.endpoints.list(self.context.name)
+        own = {(each.protocol.lower(), each.port) for each in endpoints if each.scope == str(Scope.CLOUD)}
+        return advice.closed({key: ports[key] for key in ports.keys() - own}, await self._installed(), self.rules)
+
+    async def _losses(self) -> Sequence[Loss]:
+        text = "the firewall closes the port of {}; to keep it open, add {} to `firewall.ports`"
+        return [
+            closed_port(self.site.component, self.node.name, port, protocol, text.format(user, port))
+            for (protocol, port), user in (await self._closed_for_others()).items()
+        ]
 
     async def _advice(self) -> Sequence[str]:
-        listeners, site = await self._survey(), self.site
-        ports = dict(advice.listening(listeners, is_node=isinstance(site, ClusterContext) and site.api_exists))
-        ports |= await advice.service_ports(site, self.node) if isinstance(site, ClusterContext) else {}
-        warnings = list(advice.closed(self.node, ports, await self._installed(), self.rules))
-        if advice.is_shut_out(listeners.client, self.rules):
-            warnings.append(f"`firewall.ssh` lacks {listeners.client}, from which you log in: the run will fail")
-        return warnings
+        client = (await self._survey()).client
+        warning = f"`firewall.ssh` lacks {client}, from which you log in: the run will fail"
+        return [warning] if advice.is_shut_out(client, self.rules) else []
 
     async def _try_if_ssh_changes(self, phase: Phase, report: Report) -> None:
         """Rules need no trial if they keep SSH as it is, and admit this login. Raises `Trouble` if they fail it."""

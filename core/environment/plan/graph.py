@@ -12,6 +12,7 @@ from core.cluster.updates.displaced import displaced_workloads
 from core.engine.plan import PlannedStep, plan
 from core.engine.step import Graph, Step
 from core.environment.alerts.targets import target_steps
+from core.environment.applications.closed_ports import with_closed_ports
 from core.environment.applications.workload_contexts import workload_contexts
 from core.environment.backups.scheduled.service import service_steps
 from core.environment.backups.volumes.restore_request import VolumeRestore
@@ -19,7 +20,6 @@ from core.environment.backups.volumes.restore_steps import volume_restore_steps
 from core.environment.cloud_network import cloud_network_steps, former_roles_steps
 from core.environment.context import EnvironmentContext
 from core.environment.data_migration.guarding import guarded
-from core.environment.firewall.advice import with_missing_firewall_warning
 from core.environment.firewall.steps import firewall_steps
 from core.environment.kinds import KINDS
 from core.environment.order.deployment import DEPLOYMENT_RULES
@@ -78,8 +78,8 @@ async def _deployment_steps(context: EnvironmentContext) -> list[Step]:
         *_removal_steps(context),
         *map(spread_step, running),
     ]
-    steps = with_missing_firewall_warning(context, with_passwords(context, with_take_over_losses(context, steps)))
-    return context.limit(with_risk_warnings(context, steps))
+    steps = with_passwords(context, with_take_over_losses(context, steps))
+    return context.limit(with_risk_warnings(context, with_closed_ports(context, steps)))
 
 
 async def declared_steps(context: EnvironmentContext) -> list[Step]:

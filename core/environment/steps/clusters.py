@@ -22,6 +22,7 @@ from core.cluster.plan.extra_roles import observe_former_roles, with_size_warnin
 from core.cluster.plan.load_balancers import with_balancer_openings
 from core.cluster.plan.machine_settings import node_settings_steps
 from core.cluster.plan.restore import restore_steps
+from core.cluster.plan.served_ports import with_served_ports
 from core.cluster.spec.membership import Member, all_voters_started, first_unsafe_change
 from core.cluster.updates.installed_versions import (
     pin_running_versions,
@@ -48,6 +49,7 @@ async def steps_of_cluster(context: EnvironmentContext, cluster: ClusterContext)
     installed = await _observe(context, cluster)
     own_steps = cluster_steps(cluster, partial(context.machine_spec, cluster.blueprint.cluster))
     audience = audience_of(context.environment, cluster.name)
+    own_steps = [with_served_ports(cluster, audience, step) for step in own_steps]
     return [
         *restore_steps(cluster),
         *([upgrade_step(cluster, installed)] if is_upgrade(cluster, installed) else []),

@@ -34,6 +34,7 @@ class Site:
     gateways: bool = False
     load_balancers: bool = False
     ingress: bool = False
+    open_ports: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,19 +95,18 @@ def _service_route(site: Site, port: _Port) -> Route | None:
     """None for a Service that nobody has asked to publish, and whose pods are somebody else's."""
     service, route, number = port.service, port.route, port.fields["port"]
     try:
-        is_published = site.gateways and (number, "TCP") in wishes(service, site.load_balancers)
+        is_published = site.gateways and (number, "TCP") in wishes(service, site.load_balancers, site.open_ports)
     except ValueError:
         # The condition `GatewaysServing` reports the annotation.
         is_published = False
-    is_public = is_published and (service.load_balancer or service.publish is not None)
-    if not (port.has_workload or is_public):
+    if not (port.has_workload or is_published):
         return None
     if not is_published or port.fields.get("protocol", "TCP") != "TCP":
         return route
     if service.options.sources is not None:
         # The gateway rejects its own requests, too.
         return replace(route, port=number, page=None)
-    return replace(route, port=number, public=is_public, tls=bool(route.page and route.page.tls))
+    return replace(route, port=number, public=True, tls=bool(route.page and route.page.tls))
 
 
 def _ingress_routes(site: Site, name: ObjectRef, ingress: Object, ports: list[_Port]) -> Iterator[Route]:

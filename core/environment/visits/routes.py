@@ -116,4 +116,4 @@ def _site(context: EnvironmentContext, name: str) -> Site:
         return Site(name)
     cluster = context.clusters[name].blueprint.cluster
     balancing = cluster.gateways.load_balancers and not cluster.addons.octavia
-    return Site(name, True, balancing, ingress=bool(ingress_ports(context.environment, name)))
+    return Site(name, True, balancing, bool(ingress_ports(context.environment, name)), cluster.gateways.open_port_names)

@@ -15,8 +15,8 @@ if TYPE_CHECKING:
 _ALWAYS_WRITTEN = frozenset({"kind", "workers", "gateways", "count", "max"})
 """Fields that are written even with their default: those that identify parts, and those that scaling changes."""
 
-_WRITTEN_IF_SET = frozenset({"replicas"})
-"""Fields whose real default depends on the catalogue, so that writing or omitting the model's would change them."""
+_WRITTEN_IF_SET = frozenset({"replicas", "wireguard"})
+"""Fields that mean something else when left out: the catalogue decides, or nobody has decided."""
 
 
 def to_plain_data(value: Any) -> Any:
@@ -88,5 +88,6 @@ def _fields(model: BaseModel) -> dict[str, Any]:
         value = values[name] = getattr(model, name)
         always = field.is_required() or name in _ALWAYS_WRITTEN or name in explicit
         if always or value != field.get_default(call_default_factory=True, validated_data=values):
-            output[name] = to_plain_data(value)
+            # A mapping that is on by default is switched off with `false`.
+            output[name] = False if name == "firewall" and value is None else to_plain_data(value)
     return output

@@ -33,9 +33,9 @@ class ApplicationPort(Declared):
     """A port that a container listens on, and the scope in which it is visible.
 
     With a `host`, an Ingress publishes it under these names, at and below each `path`, and sends visitors of the names
-    in `redirect_from` to the first one; `annotations` are those of the Ingress. With `https_only`, HTTP is redirected even
-    without `acme`. Without a `host`, `published` may choose its
-    number outside. Without `check`, it gets no requests from Gondolier, and does not count for the health.
+    in `redirect_from` to the first one; `annotations` are those of the Ingress, and `https_only` redirects HTTP even
+    without `acme`. Otherwise, `published` may choose its number outside. Without `check`, it gets no requests from
+    Gondolier, and does not count for the health.
     """
 
     port: PortNumber

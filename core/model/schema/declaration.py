@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from itertools import takewhile
-from typing import Annotated
+from typing import Annotated, Any
 
-from pydantic import Field
+from pydantic import Field, ValidationInfo, field_validator
 
 from core.model.base import EMPTY_IF_NULL, Boolean, Declared, Path
 from core.model.schema.cluster import KubernetesCluster
@@ -18,7 +18,7 @@ from core.model.schema.duties import Backups, Firewall
 from core.model.schema.machine_names import machines
 from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.pod import KubernetesPod
-from core.model.schema.providers import Provider
+from core.model.schema.providers import Inventory, Provider
 from core.model.schema.release import HelmRelease
 from core.model.schema.strings import Digest, DocumentPath, FilePath, Line
 from core.support.errors import Refusal
@@ -35,6 +35,11 @@ def require_environment_name(name: str) -> None:
         raise Refusal(f"`{name}` is not a valid name", fix=f"use {NAME_RULE}")
 
 
+def _default_firewall(fields: dict[str, Any]) -> Firewall | None:
+    """Other providers' machines are behind security groups, or in a network of their own."""
+    return Firewall() if isinstance(fields.get("provider"), Inventory) else None
+
+
 class Declaration(Declared):
     """An environment's document before the check for contradictions."""
 
@@ -48,12 +53,19 @@ class Declaration(Declared):
         (), max_length=1000, description="a list of names of data that no backup can have, such as alpha/default/photos"
     )
     firewall: Firewall | None = Field(
-        None, description="a mapping with ssh, api, cloud, ports, interfaces; {} for the defaults"
+        default_factory=_default_firewall, description="a mapping with ssh, api, cloud, ports, interfaces; or false"
     )
     attachments: Annotated[dict[DocumentPath, Digest], EMPTY_IF_NULL] = Field(
         {}, description="the digest of each path's stored content, as written when the document was saved"
     )
     components: tuple[Component, ...] = Field((), max_length=2500, description="a list of at most 2500 components")
+
+    @field_validator("firewall", mode="before")
+    @classmethod
+    def _only_false_is_off(cls, value: Any, info: ValidationInfo) -> Any:
+        if value is None:
+            return _default_firewall(info.data)
+        return None if value is False else {} if value is True else value
 
     @property
     def name(self) -> str:

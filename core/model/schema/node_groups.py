@@ -97,7 +97,7 @@ class Workers(NodeGroup):
 
 
 class GatewayPort(Declared):
-    """A port that is opened in the cloud's firewall for the gateways."""
+    """A port that the gateways publish, and that firewalls open, for a Service that no pod of the document has."""
 
     port: PortNumber
     protocol: Protocol = Field(Protocol.TCP, description="one of TCP, UDP")
@@ -113,6 +113,11 @@ class Gateways(NodeGroup):
     address: Address | None = Field(None, description="an unused IPv4 address in the gateways' network")
     load_balancers: Boolean = Field(True, description=_FLAG)
     open_ports: tuple[GatewayPort, ...] = Field((), description="a list of mappings with port, protocol")
+
+    @property
+    def open_port_names(self) -> tuple[str, ...]:
+        """As the gateway agent takes them, such as "80/TCP"."""
+        return tuple(f"{entry.port}/{entry.protocol}" for entry in self.open_ports)
 
 
 class Pool(NodeGroup):

@@ -58,9 +58,10 @@ def is_rendered(step: PlanStep) -> bool:
 def _without_output(step: PlanStep) -> PlanStep:
     trouble, changes = step.trouble and f"it failed; {_WITHHELD}", tuple(_subjects(step.changes))
     # A template can put a secret into a host name, a network, or the number of a port.
-    opens = step.opens and (Opening(f"ports of {step.component} (hidden)", "", None, "", "", ()),)
+    hidden = (Opening(f"ports of {step.component} (hidden)", "", None, "", "", ()),)
+    opens, closes = step.opens and hidden, step.closes and hidden
     losses = _without_reasons(step.losses)
-    return replace(step, trouble=trouble, changes=changes, advice=(_NOTE,), losses=losses, opens=opens)
+    return replace(step, trouble=trouble, changes=changes, advice=(_NOTE,), losses=losses, opens=opens, closes=closes)
 
 
 def _subjects(changes: Sequence[PlanChange]) -> Iterator[PlanChange]:

@@ -134,12 +134,15 @@ class GatewayAgent:
         addresses: dict[str, str] = {}
         for gateways in self._gateways.objects.values() if self._gateways else ():
             services, addresses = gateways.view(services), gateways.addresses
+        # A machine may have the agent of an earlier release, which lacks these parameters.
+        wanted = {"balancing": bool(addresses), "open_ports": getattr(self._settings, "open_ports", ())}
+        options: dict[str, Any] = {name: value for name, value in wanted.items() if value}
         publications = self._rules.publications(
             services,
             self._slices.objects.values(),
             self._settings.reserved_ports,
             {SSH_PORT},
-            **({"balancing": True} if addresses else {}),
+            **options,
         )
         served = [publication for publication in publications if publication.state == "served"]
         await self._publish([publication for publication in served if publication.protocol == "TCP"])

@@ -39,7 +39,14 @@ class Rules(Protocol):
     def reports(self, services: Any, publications: Any, node: str, addresses: Mapping[str, str]) -> Iterable[Any]: ...
 
     def publications(
-        self, services: Any, slices: Any, reserved: Any, used_ports: Any, balancing: bool = False
+        self,
+        services: Any,
+        slices: Any,
+        reserved: Any,
+        used_ports: Any,
+        balancing: bool = False,
+        *,
+        open_ports: Any = (),
     ) -> list[Publication]: ...
 
     def render_haproxy(self, publications: list[Publication], settings: Any) -> str: ...

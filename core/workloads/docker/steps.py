@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 from functools import partial
 
 from core.catalogue.reports import application_lines
@@ -22,7 +21,7 @@ from core.workloads.docker.network import NetworkStep
 from core.workloads.docker.readiness import ReadyStep
 from core.workloads.docker.renames import own_containers
 from core.workloads.docker.replacing import with_replacement
-from core.workloads.endpoints import endpoint_lines, scope_advice, widened_ports
+from core.workloads.endpoints import endpoint_lines, widened_ports
 from core.workloads.hooks import find_hooks, finish_step, start_step
 from core.workloads.reconciler import Reconciler
 
@@ -52,8 +51,7 @@ def _application_steps(context: DockerHostContext, application: Application, tim
         *([with_replacement(context, application, jobs, timeout)] if application.jobs else []),
         with_replacement(context, application, step(Phase.CONTAINER, f"container {name}", container, 180.0), timeout),
         step(Phase.APPLICATION_READY, f"{name} is ready", ReadyStep(context, application, timeout), timeout + 30.0),
-        # This step warns about scopes, because the endpoints change with every scope and the container does not.
-        replace(endpoints, advice=partial(scope_advice, context.sources.declaration, context.host.name, application)),
+        endpoints,
         *([finish_step(hooks, machine)] if hooks else []),
     ]
 

@@ -247,7 +247,8 @@ class Manifests:
     def _object_change(self, desired: DesiredObject, live: Object | None, after: Object) -> Change:
         name, result = desired.name, with_declared_node_ports(desired, after)
         opens = opened_by(self._context.audience, str(name), name.namespace, live, result)
-        return replace(object_change(desired, live, after), opens=opens)
+        closes = opened_by(self._context.audience, str(name), name.namespace, after, live) if live else ()
+        return replace(object_change(desired, live, after), opens=opens, closes=closes)
 
     async def _dry_run(self, cluster: Cluster, live: Live) -> None:
         """Let the server check objects before anything is changed, except those whose namespace or kind is new."""

@@ -96,7 +96,7 @@ def _address_steps(context: WorkloadContext, pod: KubernetesPod) -> list[Step]:
 def _port_advice(context: WorkloadContext, pod: KubernetesPod) -> dict[Phase, Advice]:
     """By phase, the warnings about names, annotations and scopes."""
     own = {Phase.SERVICES: Services(context, pod).advice, Phase.PUBLISH: Publishing(context, pod).advice}
-    scopes = _scope_advice(context, pod)
+    scopes = _scope_advice(context, pod) if context.tenant.is_shared else {}
 
     async def both(phase: Phase) -> Sequence[str]:
         return [warning for advice in (own, scopes) if phase in advice for warning in await advice[phase]()]
@@ -109,14 +109,13 @@ def _scope_advice(context: WorkloadContext, pod: KubernetesPod) -> dict[Phase, A
 
     The step that opens a port gives them, or else that of the endpoints, which change with every scope.
     """
-    phase, opening = (Phase.PUBLISH, Publishing) if context.tenant.is_shared else (Phase.SERVICES, Services)
-    advice = partial(scope_advice, context.declaration, pod.name, *pod.applications)
+    advice = partial(scope_advice, pod.name, *pod.applications)
 
     async def unless_given() -> Sequence[str]:
         warnings = await advice()
-        return () if warnings and await opening(context, pod).probe() else warnings
+        return () if warnings and await Publishing(context, pod).probe() else warnings
 
-    return {phase: advice, Phase.ENDPOINTS: unless_given}
+    return {Phase.PUBLISH: advice, Phase.ENDPOINTS: unless_given}
 
 
 def pod_host(context: WorkloadContext, pod: KubernetesPod, *, timeout: float = _TIMEOUT) -> PodHost:

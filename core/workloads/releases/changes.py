@@ -112,6 +112,15 @@ class Upgrade:
             for opening in opened_by(audience, str(name), name.namespace, former.get(name.key), manifest)
         )
 
+    def closes(self, audience: Audience) -> tuple[Opening, ...]:
+        """The ports that the installed objects have open, and the new ones have not."""
+        rendered, known = {name.key: each for name, each in self.rendered.objects.items()}, self._known_secrets()
+        return tuple(
+            replace(opening, route=known.hide(opening.route), where=known.hide(opening.where))
+            for name, manifest in (self.installed.objects if self.installed else {}).items()
+            for opening in opened_by(audience, str(name), name.namespace, rendered.get(name.key), manifest)
+        )
+
     def _release_change(self) -> Change:
         name, values = str(self.request.name), self.request.values
         if self.installed is None:

@@ -91,7 +91,8 @@ class Installation:
         release, *objects = upgrade.changes()
         objects[:0] = (Change("delete", f"service {name.name}") for name in self._aliases)
         opens = upgrade.opens(self._context.audience, is_blind=self._context.is_blind)
-        return [*([Change("create", str(namespace))] if lacks else []), replace(release, opens=opens), *objects]
+        release = replace(release, opens=opens, closes=upgrade.closes(self._context.audience))
+        return [*([Change("create", str(namespace))] if lacks else []), release, *objects]
 
     async def new_objects(self) -> Sequence[ObjectRef]:
         """The objects of the next revision; none if the release is as declared."""

@@ -43,24 +43,24 @@ class Publication:
         return f"{self.namespace}_{self.name}_{self.port}"
 
 
-def wishes(service: Service, balancing: bool) -> list[tuple[int, str]]:
+def wishes(service: Service, balancing: bool, open_ports: Collection[str]) -> list[tuple[int, str]]:
     """Which (port, protocol) the Service wants published; `balancing` is whether gateways serve load balancers.
 
+    The `open_ports`, such as "80/TCP", are for the namespace default alone: elsewhere, 443 is that of webhooks.
     Raises ValueError where the annotation cannot be read.
     """
     if service.publish is not None:
         return parse_publish(service.publish)
-    wanted = _is_plain(service) or (balancing and service.load_balancer and not service.served_by_others)
-    return [(number, protocol) for _, number, protocol in service.ports] if wanted else []
-
-
-def _is_plain(service: Service) -> bool:
-    return service.namespace == "default" and service.name != "kubernetes" and service.balanced
+    ports = [(number, protocol) for _, number, protocol in service.ports]
+    if balancing and service.load_balancer and not service.served_by_others:
+        return ports
+    is_eligible = service.namespace == "default" and service.name != "kubernetes" and service.balanced
+    return [(number, protocol) for number, protocol in ports if is_eligible and f"{number}/{protocol}" in open_ports]
 
 
 def _rank(service: Service) -> tuple[bool, str, str, str]:
     """The oldest first; but a load balancer that waits for its address takes no port from what is published."""
-    waiting = service.publish is None and not _is_plain(service) and not service.ingress
+    waiting = service.publish is None and service.load_balancer and not service.ingress
     return waiting, service.created, service.namespace, service.name
 
 
@@ -122,6 +122,8 @@ def publications(
     reserved: Collection[str],
     taken: Collection[int],
     balancing: bool = False,
+    *,
+    open_ports: Collection[str] = (),
 ) -> list[Publication]:
     """Decide what this gateway serves; of Services that want the same port the oldest has it.
 
@@ -136,14 +138,14 @@ def publications(
     found: list[Publication] = []
     for service in services:
         mine = pieces.get((service.namespace, service.name), [])
-        found += (_decide(wish, service, mine, ports) for wish in _wishes_of(service, balancing))
+        found += (_decide(wish, service, mine, ports) for wish in _wishes_of(service, balancing, open_ports))
     return sorted(found, key=lambda p: (p.port, p.protocol, p.namespace, p.name))
 
 
-def _wishes_of(service: Service, balancing: bool) -> Iterator[Publication]:
+def _wishes_of(service: Service, balancing: bool, open_ports: Collection[str]) -> Iterator[Publication]:
     annotation = "publish"
     try:
-        wanted = sorted(set(wishes(service, balancing)))
+        wanted = sorted(set(wishes(service, balancing, open_ports)))
         annotation = "ipv6"
         dual = _dual_stack(service, wanted)
     except ValueError as error:

@@ -77,7 +77,10 @@ class Gateway:
         gateways = next(iter(self.gateways.snapshot()), Gateways({}))
         services, addresses, self.status["errors"] = gateways.view(self.services.snapshot()), gateways.addresses, []
         reserved, taken = self.settings.reserved_ports, self.haproxy.taken()
-        shown = self._publish(publications(services, self.slices.snapshot(), reserved, taken, bool(addresses)), reason)
+        decided = publications(
+            services, self.slices.snapshot(), reserved, taken, bool(addresses), open_ports=self.settings.open_ports
+        )
+        shown = self._publish(decided, reason)
         self.status["services"] = [_row(one) for one in sorted(shown, key=lambda p: (p.namespace, p.name, p.port))]
         self.reporter.tell(reports(services, shown, self.settings.node, addresses))
 

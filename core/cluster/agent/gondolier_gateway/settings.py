@@ -40,6 +40,7 @@ class Settings:
     sockets: tuple[str, ...] = ("/proc/net/tcp", "/proc/net/tcp6")
     bind: str = "0.0.0.0"
     reserved_ports: tuple[str, ...] = ("22",)
+    open_ports: tuple[str, ...] = ()
     memory: int = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
     quiet: float = 0.04
     retirement: float = 30
