@@ -202,6 +202,7 @@ class Phase(Enum):
     REMOVE_CONTAINERS = _Row("removed", _COMPONENT, _S.APPLICATIONS, "remove undeclared applications")
     FORGET_ENDPOINTS = _Row("forget", _ENV, _S.APPLICATIONS, "remove former endpoints", key="forget-endpoints")
     MANIFESTS = _Row("apply", _APP, _S.APPLICATIONS, "apply the manifests", key="manifests")
+    MANIFESTS_READY = _Row("manifests-ready", _APP, _S.APPLICATIONS, "manifests are ready")
     RELEASE = _Row("release", _APP, _S.APPLICATIONS, "install or upgrade the chart")
     RELEASE_READY = _Row("release-ready", _APP, _S.APPLICATIONS, "chart is ready", key="ready")
     SERVICES = _Row("services", _APP, _S.APPLICATIONS, "Services")

@@ -6,7 +6,16 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from core.api.data_ages import age_of_copy, data_title
 from core.api.health import impact_text
-from core.api.status import NOTICES, ComponentStatus, ConditionStatus, EnvironmentStatus, InstanceStatus, UsageStatus
+from core.api.status import (
+    NOTICES,
+    ComponentStatus,
+    ConditionStatus,
+    EnvironmentStatus,
+    InstanceStatus,
+    ObjectFault,
+    OtherWorkloads,
+    UsageStatus,
+)
 from core.cli.output import columns
 from core.support.periods import age_text
 from core.support.spelling import counted
@@ -52,9 +61,21 @@ def _component(component: ComponentStatus, now: float) -> list[str]:
     impacts = [[node.name, impact_text(node.impact)] for node in component.nodes if node.impact]
     data = [[f"{'●' if each.saved else '▲'} {data_title(each)}", age_of_copy(each, now)] for each in component.data]
     sections = {"nodes": nodes, "etcd": members, "if a machine dies": impacts, "data": data, "replicas": replicas}
+    sections |= {"faults": _faults(component.faults), "not in the document": _others(component.others)}
     for title, rows in sections.items():
         lines += [f"    {title}", *(f"      {line}" for line in columns(rows))] if rows else []
     return lines
+
+
+def _faults(faults: Sequence[ObjectFault]) -> list[list[str]]:
+    return [[f"▲ {fault.kind} {fault.namespace}/{fault.name}", f"{fault.health}: {fault.cause}"] for fault in faults]
+
+
+def _others(others: OtherWorkloads | None) -> list[list[str]]:
+    if others is None:
+        return []
+    unlisted = others.broken - len(others.faults)
+    return [*_faults(others.faults), *([[f"and {unlisted} more", ""]] if unlisted else [])]
 
 
 def _restarts(instance: InstanceStatus) -> str:

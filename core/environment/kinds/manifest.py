@@ -16,10 +16,10 @@ from core.model.phases import Phase
 from core.model.schema.manifest import KubernetesManifest
 from core.workloads.manifests.live import find_live
 from core.workloads.manifests.objects import DesiredObject, desired_objects, differs
+from core.workloads.manifests.readiness import applications_of, unready
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import labels_of
 from core.workloads.releases.jobs import job_conditions
-from core.workloads.releases.readiness import applications_of, unready
 from core.workloads.tenant import OwnershipCheck, Tenant
 
 
@@ -32,7 +32,7 @@ class ManifestKind:
         return [step for of_cluster in workloads for step in raw_object_steps(context, of_cluster)]
 
     def restriction(self, context: EnvironmentContext) -> Restriction:
-        return Restriction(changing=(Phase.REMOVE_OBJECTS, Phase.MANIFESTS))
+        return Restriction(changing=(Phase.REMOVE_OBJECTS, Phase.MANIFESTS), waiting=(Phase.MANIFESTS_READY,))
 
     def status(self, component: KubernetesManifest, condition: ConditionStatus) -> ComponentStatus:
         return manifest_status(component, condition)

@@ -15,10 +15,10 @@ from core.kube.client.api import Cluster
 from core.model.phases import Phase
 from core.model.schema.release import HelmRelease
 from core.workloads.manifests.live import find_live
+from core.workloads.manifests.readiness import applications_of, unready, workloads_of
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.releases.installed import DESCRIPTION, Installed, find_installed, release_ref
 from core.workloads.releases.jobs import job_conditions
-from core.workloads.releases.readiness import applications_of, unready, workloads_of
 from core.workloads.tenant import Tenant
 
 
@@ -61,7 +61,7 @@ async def _observed(tenant: Tenant, release: HelmRelease, cluster: Cluster) -> C
         message = f"{name} is somebody else's" if installed else f"{name} is not installed"
         return release_status(release, ConditionStatus("Ready", "False", "NotInstalled", message))
     jobs = (part for part in installed.objects if part.built_in == "Job")
-    live, workloads = await find_live(cluster, (*installed.lasting, *jobs)), workloads_of(installed)
+    live, workloads = await find_live(cluster, (*installed.lasting, *jobs)), workloads_of(installed.objects)
     problems = {part: f"{part} is missing" for part in installed.lasting if part not in live} | unready(live)
     condition = _condition(installed, list(problems.values()))
     return replace(

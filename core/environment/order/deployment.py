@@ -14,6 +14,7 @@ from core.environment.order.jobs import JOB_RULES
 from core.environment.order.own_images import OWN_IMAGE_RULES
 from core.environment.order.passwords import PASSWORD_RULES
 from core.environment.order.protection import PROTECTION_RULES
+from core.environment.order.rollouts import ROLLOUT_RULES
 from core.environment.order.rule import AFTER, BEHIND, REQUIRES, Only, Rule
 from core.environment.order.wireguard import WIREGUARD_RULES
 from core.model.phases import Extent, Trait
@@ -307,6 +308,7 @@ DEPLOYMENT_RULES = (
          "The authority must reach the host names."),
     Rule(P.HOST_CERTIFICATES, AFTER, Only(P.ACME_AGENT, on.reachable), "Any one agent can order them all."),
     *PASSWORD_RULES,
+    *ROLLOUT_RULES,
     *JOB_RULES,
 
     # Scheduled backups

@@ -7,7 +7,7 @@ from typing import Annotated, Any, Literal
 
 from pydantic import Field, WithJsonSchema
 
-from core.model.base import EMPTY_IF_NULL, BaseComponent, Boolean, Path, Role
+from core.model.base import EMPTY_IF_NULL, BaseComponent, Boolean, Integer, Path, Role
 from core.model.schema.labels import is_reserved_label
 from core.model.schema.strings import DnsLabel, DocumentPath
 
@@ -58,6 +58,8 @@ class KubernetesManifest(BaseComponent):
     cluster: DnsLabel = Field("", description="the name of a KubernetesCluster of this document")
     namespace: DnsLabel | None = Field(None, description=NAMESPACE)
     pod_network: Boolean = Field(False, description="true or false")
+    wait: Boolean = Field(True, description="true or false")
+    timeout: Integer = Field(300, ge=1, le=86400, description="a whole number of seconds from 1 to 86400")
     files: tuple[DocumentPath, ...] = Field(
         (), description="a list of paths of manifest files, folders or kustomizations, relative to the document"
     )

@@ -12,8 +12,10 @@ import msgspec
 from core.engine.step import Action, Change
 from core.kube.objects.editing import to_yaml
 from core.kube.rows import DIGEST
+from core.model.schema.labels import is_reserved_label
 from core.model.schema.manifest import KubernetesManifest
 from core.support.redact.objects import hide_secrets
+from core.workloads.drift import edited_fields
 from core.workloads.object_reference import ObjectRef, reference_to
 from core.workloads.tenant import MANIFEST, SOLE_TENANT, Tenant
 
@@ -21,6 +23,8 @@ Object = dict[str, Any]
 
 _FIRST = ("Namespace", "CustomResourceDefinition")
 """Kinds that are applied first, in this order, because other objects need them; the rest keep the document's order."""
+
+_CLUSTER_IP = "ClusterIP"
 
 _SERVER_FIELDS = ("managedFields", "resourceVersion", "uid", "creationTimestamp", "generation", "selfLink")
 
@@ -60,15 +64,28 @@ def declared_custom_kinds(components: Iterable[KubernetesManifest]) -> Iterator[
 
 
 def differs(desired: DesiredObject, live: Object | None) -> bool:
-    """Whether an object is missing, was applied from other content, or is a Service that selects other pods."""
-    if live is None:
+    """Whether an object is missing, was applied from other content, or has been changed by hand."""
+    if (
+        live is None
+        or live["metadata"].get("annotations", {}).get(DIGEST) != desired.body["metadata"]["annotations"][DIGEST]
+    ):
         return True
-    selector = (desired.body.get("spec") or {}).get("selector") if desired.name.built_in == "Service" else None
+    return bool(changed_by_hand(desired, live))
+
+
+def changed_by_hand(desired: DesiredObject, live: Object) -> list[str]:
+    """The paths of the declared fields that somebody has changed. A handover writes Gondolier's labels with a patch."""
+    labels = {key: value for key, value in desired.body["metadata"]["labels"].items() if not is_reserved_label(key)}
+    edited = edited_fields(desired.body | {"metadata": desired.body["metadata"] | {"labels": labels}}, live)
+    if desired.name.built_in != "Service":
+        return edited
+    declared, spec = desired.body["spec"], live.get("spec", {})
     # Controllers such as Argo Rollouts add labels of their own to a selector.
-    if isinstance(selector, dict) and not selector.items() <= (live.get("spec", {}).get("selector") or {}).items():
-        return True
-    live_digest = live["metadata"].get("annotations", {}).get(DIGEST)
-    return bool(live_digest != desired.body["metadata"]["annotations"][DIGEST])
+    is_kept = {
+        "spec.selector": (declared.get("selector") or {}).items() <= (spec.get("selector") or {}).items(),
+        "spec.type": declared["type"] == spec.get("type", _CLUSTER_IP),
+    }
+    return [*(path for path in edited if path not in is_kept), *(path for path in is_kept if not is_kept[path])]
 
 
 def object_change(desired: DesiredObject, live: Object | None, after: Object) -> Change:
@@ -123,4 +140,8 @@ def _with_labels(component: str, manifest: Object, tenant: Tenant) -> Object:
     metadata = {key: value for key, value in manifest["metadata"].items() if key not in _SERVER_FIELDS}
     labels = metadata.get("labels", {}) | tenant.labels(component) | {MANIFEST: component}
     annotations = metadata.get("annotations", {}) | {DIGEST: digest}
+    if reference_to(manifest).built_in == "Service":
+        # Otherwise a type that somebody has set by hand would stay, and publish it.
+        spec = manifest.get("spec") or {}
+        manifest = manifest | {"spec": spec | {"type": spec.get("type") or _CLUSTER_IP}}
     return manifest | {"metadata": metadata | {"labels": labels, "annotations": annotations}}

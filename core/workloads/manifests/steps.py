@@ -30,12 +30,14 @@ from core.workloads.manifests.objects import (
     object_change,
     with_declared_node_ports,
 )
+from core.workloads.manifests.readiness import Readiness, workloads_of
 from core.workloads.manifests.removal import FindDepartures, ManifestRemoval
 from core.workloads.object_reference import ObjectRef, reference_to
 from core.workloads.pods.admission import Webhook, awaiting_webhooks, silent_webhook
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ingress.guards import ingress_warnings, refuse_open_ingresses
 from core.workloads.pods.ownership import apply_owned, labels_of
+from core.workloads.pods.readiness import deadline_for
 
 _DEADLINE = 600.0
 
@@ -52,7 +54,19 @@ def manifest_steps(
     for component in context.manifests:
         reconciler = Manifests(context, component, declared_owners)
         steps.append(_step(component.name, Phase.MANIFESTS, f"raw objects of {component.name}", reconciler))
-    return [awaiting_webhooks(context, step) for step in steps]
+    rollouts = (step for component in context.manifests if (step := _rollout_step(context, component)))
+    return [*(awaiting_webhooks(context, step) for step in steps), *rollouts]
+
+
+def _rollout_step(context: WorkloadContext, component: KubernetesManifest) -> Step | None:
+    names = workloads_of(reference_to(manifest, context.tenant) for manifest in component.manifests)
+
+    async def workloads() -> Sequence[ObjectRef]:
+        return names
+
+    name, readiness = component.name, Readiness(context, component.name, component.timeout, workloads)
+    step = component_step(name, Phase.MANIFESTS_READY, f"{name} is ready", readiness.probe, readiness.apply)
+    return replace(step, deadline=deadline_for(component.timeout)) if component.wait and names else None
 
 
 def _step(name: str, phase: Phase, title: str, reconciler: Manifests | ManifestRemoval) -> Step:

@@ -17,6 +17,7 @@ from core.kube.rows import DIGEST, AnyRow, NodeRow, PodRow
 from core.model.schema.pod import KubernetesPod
 from core.support.deadlines import awaiting_turn
 from core.support.errors import Transient, Unknown
+from core.workloads.drift import edited_fields
 from core.workloads.gitops import rivalries
 from core.workloads.images import Facts, refuse_uncovered
 from core.workloads.object_reference import ObjectRef
@@ -255,6 +256,7 @@ def _update_change(name: str, desired: Manifest, live: Object) -> list[Change]:
     if not _differs(desired, live):
         return []
     values = "".join(f"\nnew value of variable {variable}" for variable in changed_values(live, desired))
+    values += "".join(f"\nundo the change by hand of {path}" for path in _changed_by_hand(desired, live))
     return [
         Change(
             "update",
@@ -266,7 +268,7 @@ def _update_change(name: str, desired: Manifest, live: Object) -> list[Change]:
 
 
 def _differs(desired: Manifest, live: Object) -> bool:
-    if _digest(live) != digest_of(desired) or _needs_recreate_strategy(desired, live) or pulls_at_every_start(live):
+    if _has_other_template(desired, live) or _needs_recreate_strategy(desired, live):
         return True
     if desired["kind"] == "Pod":
         # A bare pod that has ended, for example because it was evicted, is not restarted by Kubernetes.
@@ -276,9 +278,20 @@ def _differs(desired: Manifest, live: Object) -> bool:
 
 def _needs_new_template(desired: Manifest, live: Object | None) -> bool:
     """Whether more than the number of replicas is written; a bare pod that has ended is created again."""
-    if live is None or _digest(live) != digest_of(desired) or pulls_at_every_start(live):
+    if live is None or _has_other_template(desired, live):
         return True
     return desired["kind"] == "Pod" and _differs(desired, live)
+
+
+def _has_other_template(desired: Manifest, live: Object) -> bool:
+    return _digest(live) != digest_of(desired) or pulls_at_every_start(live) or bool(_changed_by_hand(desired, live))
+
+
+def _changed_by_hand(desired: Manifest, live: Object) -> list[str]:
+    """The mounts that follow from the images may replace declared ones, so a missing field is no sign of an edit."""
+    is_same_version = _digest(live) == digest_of(desired)
+    template = {"spec": {"template": desired["spec"].get("template")}}
+    return edited_fields(template, live, with_removed=False) if is_same_version else []
 
 
 def _needs_recreate_strategy(desired: Manifest, live: Object) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -10,14 +11,14 @@ from core.engine.step import Step, component_step
 from core.model.phases import Phase
 from core.model.schema.release import HelmRelease
 from core.support.errors import Trouble
+from core.workloads.manifests.readiness import Readiness
 from core.workloads.object_reference import ObjectRef
 from core.workloads.pods.admission import awaiting_webhooks
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.readiness import deadline_for
 from core.workloads.releases.charts import Charts
-from core.workloads.releases.installed import release_ref
+from core.workloads.releases.installed import find_installed, release_ref
 from core.workloads.releases.installing import Installation
-from core.workloads.releases.readiness import Readiness
 from core.workloads.releases.upgrading import helm_seconds
 
 
@@ -42,7 +43,13 @@ async def chart_objects(context: WorkloadContext, charts: Charts, locks: Path) -
 
 
 def _release_steps(context: WorkloadContext, installation: Installation, release: HelmRelease) -> list[Step]:
-    name, readiness = release.name, Readiness(context, release)
+    name, reference = release.name, release_ref(release, context.tenant)
+
+    async def objects() -> Iterable[ObjectRef] | None:
+        installed = await find_installed(await context.cluster(), reference)
+        return installed.objects if installed else None
+
+    readiness = Readiness(context, str(reference), release.timeout, objects)
     title, deadline = f"Helm release {release.release_name}", deadline_for(helm_seconds(release))
     install = component_step(name, Phase.RELEASE, title, installation.probe, installation.apply)
     ready = component_step(name, Phase.RELEASE_READY, f"{name} is ready", readiness.probe, readiness.apply)

@@ -1,9 +1,9 @@
-"""Waits for the Deployments, StatefulSets and DaemonSets of a release, and explains why they are not ready."""
+"""Waits for the workloads of a manifest or a release, and explains why they are not ready."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 
 from core.api.status import ApplicationStatus
 from core.engine.step import Change, Report
@@ -13,23 +13,23 @@ from core.kube.objects.events import event_text, recent_warnings
 from core.kube.objects.pod_progress import watching_pods
 from core.kube.operations.rollout import status_text
 from core.kube.rows import PodRow
-from core.model.schema.release import HelmRelease
 from core.support.deadlines import Deadline, moved
 from core.support.errors import Trouble
 from core.workloads.manifests.live import find_live
 from core.workloads.object_reference import ObjectRef
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.rollout import unready_reasons
-from core.workloads.releases.installed import Installed, find_installed, release_ref
 
 _WORKLOADS = ("Deployment", "StatefulSet", "DaemonSet")
 _INTERVAL = 1.0
 _SHOWN = 3
 """How many pods and events of a workload a failure lists."""
 
+FindObjects = Callable[[], Awaitable[Iterable[ObjectRef] | None]]
 
-def workloads_of(installed: Installed) -> list[ObjectRef]:
-    return [name for name in installed.objects if name.built_in in _WORKLOADS]
+
+def workloads_of(names: Iterable[ObjectRef]) -> list[ObjectRef]:
+    return [name for name in names if name.built_in in _WORKLOADS]
 
 
 def unready(live: Mapping[ObjectRef, Object]) -> dict[ObjectRef, str]:
@@ -62,33 +62,34 @@ def _progress(name: ObjectRef, workload: Object) -> str:
 
 
 class Readiness:
-    """Probe and apply of a release's workloads; `apply` gives up after the release's timeout without progress."""
+    """Probe and apply of the workloads of a `subject`; `apply` gives up after `timeout` seconds without progress.
 
-    def __init__(self, context: WorkloadContext, release: HelmRelease) -> None:
-        self._context = context
-        self._name = release_ref(release, context.tenant)
-        self._timeout = release.timeout
+    `find` returns the subject's objects, or None while they do not exist.
+    """
+
+    def __init__(self, context: WorkloadContext, subject: str, timeout: int, find: FindObjects) -> None:
+        self._context, self._subject, self._timeout, self._find = context, subject, timeout, find
         self._workloads: list[ObjectRef] = []
 
     async def probe(self) -> Sequence[Change]:
-        installed = await find_installed(await self._context.cluster(), self._name) if self._context.exists() else None
-        if installed is None:
-            return [Change("wait", f"workloads of {self._name}")]
-        self._workloads = workloads_of(installed)
+        if (names := await self._find() if self._context.exists() else None) is None:
+            return [Change("wait", f"workloads of {self._subject}")]
+        self._workloads = workloads_of(names)
         live = await find_live(await self._context.cluster(), self._workloads)
         return [Change("wait", text) for text in unready(live).values()]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
-        cluster = await self._context.cluster()
+        cluster, namespaces = await self._context.cluster(), {name.namespace for name in self._workloads}
         prefixes = tuple(f"{name.name}-" for name in self._workloads)
-        progress = watching_pods(cluster, self._name.namespace, "", lambda pod: pod.metadata.name.startswith(prefixes))
+        namespace = namespaces.pop() if len(namespaces) == 1 else None
+        progress = watching_pods(cluster, namespace, "", lambda pod: pod.metadata.name.startswith(prefixes))
         try:
             async with Deadline(self._timeout), progress:
                 await self._wait(cluster, report)
         except TimeoutError:
             what = "\n".join([f"not ready after {self._timeout} s without progress", *await self._reasons(cluster)])
-            fix = "correct its values, raise `timeout`, or set `wait: false`"
-            raise Trouble(what, where=str(self._name), fix=fix) from None
+            fix = "correct it, raise `timeout`, or set `wait: false`"
+            raise Trouble(what, where=self._subject, fix=fix) from None
 
     async def _wait(self, cluster: Cluster, report: Report) -> None:
         """Only a state that was not seen before is progress: a crashing pod goes back and forth."""
