@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import os
 import secrets
 from typing import Any
@@ -11,12 +12,13 @@ from pydantic import TypeAdapter, ValidationError
 from core.api.home.proposals import Inquiry
 from core.backend.proposals.interview import Interview
 from core.backend.proposals.logins import portable_path
+from core.environment.backups.scheduled.folder import other_region
 from core.model.parsing.yaml_writer import to_inline_yaml
 from core.model.schema.duties import Backups, BucketUrl, Endpoint
 from core.store.home import expand_path
 from core.store.keys import write_private
 from core.store.secrets import read_secret
-from core.support.errors import Refusal
+from core.support.errors import Refusal, Trouble
 
 _VARIABLES = {
     "endpoint": ("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"),
@@ -41,6 +43,17 @@ async def backup_settings(interview: Interview) -> dict[str, str]:
     return {
         f"backups.{name}": to_inline_yaml(value) for name, value in fields.items() if value and name not in declared
     }
+
+
+async def found_region(interview: Interview, backups: Backups) -> str:
+    """The bucket's region if it is not the proposed one; "" if the user has set one, or the store cannot be asked."""
+    if "backups.region" in interview.request.settings:
+        return ""
+    try:
+        return await asyncio.to_thread(other_region, backups)
+    except Trouble as trouble:
+        interview.tell("backups", f"the bucket's region was not checked: {trouble.what}")
+        return ""
 
 
 def prepare_backups(interview: Interview, backups: Backups) -> None:

@@ -15,7 +15,7 @@ from pydantic import ValidationError
 from core.api.home.documents import DocumentsApi
 from core.api.home.proposals import Inquiry, ProposalRequest
 from core.backend.proposals.addresses import is_private
-from core.backend.proposals.backups import backup_settings, check_bucket, prepare_backups
+from core.backend.proposals.backups import backup_settings, check_bucket, found_region, prepare_backups
 from core.backend.proposals.compose import Composition
 from core.backend.proposals.document import Site, document_text
 from core.backend.proposals.growing import add_machines
@@ -62,6 +62,9 @@ async def _finish(interview: Interview, request: ProposalRequest, site: Site, co
     """The document for a request with all answers; files of secrets are written only for a valid one."""
     converted = await composition.convert(request.environment, request.domain or "") if composition else None
     text = document_text(request, site, converted[0] if converted else None)
+    if (backups := parse(text, "proposal").backups) and (region := await found_region(interview, backups)):
+        request = replace(request, settings={**request.settings, "backups.region": region})
+        text = document_text(request, site, converted[0] if converted else None)
     if backups := parse(text, "proposal").backups:
         prepare_backups(interview, backups)
     if composition and converted:

@@ -19,6 +19,7 @@ from core.support.scratch import scratch_directory
 
 _CLIENT_SECONDS = 300
 """The seconds after which a long-running process reads the configuration again."""
+_FALLBACK = "us-east-1"
 _CREDENTIALS = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a profile in ~/.aws/credentials"
 _ENDPOINT = "check AWS_ENDPOINT_URL, or `endpoint_url` in ~/.aws/config"
 _DENIALS = ("403", "AccessDenied", "InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken")
@@ -63,6 +64,35 @@ def configured_login(where: object) -> StoreLogin:
         raise Refusal(f"the store's authority cannot be read: {error.strerror}", where=bundle) from error
     store = client.meta
     return StoreLogin(store.endpoint_url, store.region_name, authority, key.access_key, key.secret_key, key.token or "")
+
+
+@lru_cache(maxsize=8)
+def demanded_region(bucket: str, prefix: str, login: StoreLogin) -> str:
+    """The region that the store names when it rejects the login's; "" if it does not. Raises as `request` does.
+
+    botocore would correct the region unnoticed (`S3RegionRedirectorv2`), and restic corrects none that it was given
+    (minio-go, api.go). Some stores name a region of their own in every answer, so only a rejection counts.
+    """
+
+    def stop_at_rejection(response: Any, **_: object) -> None:
+        answer, parsed = response or (None, {})
+        if answer is not None and answer.status_code in (301, 400):
+            region = answer.headers.get("x-amz-bucket-region") or parsed.get("Error", {}).get("Region")
+            if region and region != (login.region or _FALLBACK):
+                raise _OtherRegion(region)
+
+    with translating(f"s3://{bucket}", login):
+        client = _client_of.__wrapped__(login)
+        client.meta.events.register_first("needs-retry.s3", stop_at_rejection)
+        try:
+            client.list_objects_v2(Bucket=bucket, Prefix=prefix, MaxKeys=1)
+        except _OtherRegion as other:
+            return str(other)
+    return ""
+
+
+class _OtherRegion(Exception):
+    """Ends a request before botocore repeats it in the region that is its text."""
 
 
 def _configured() -> tuple[Any, Any]:
@@ -110,7 +140,7 @@ def _authority_file(pem: str, files: ExitStack) -> str | bool:
 def _client(session: Any, region: str | None, **settings: object) -> Any:
     from core.support.proxies import is_in_no_proxy_network
 
-    create = partial(session.create_client, "s3", region or "us-east-1", **settings)
+    create = partial(session.create_client, "s3", region or _FALLBACK, **settings)
     client = create(config=_config(None))
     return create(config=_config({})) if is_in_no_proxy_network(client.meta.endpoint_url) else client
 

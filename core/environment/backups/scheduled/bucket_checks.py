@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
-from core.environment.backups.scheduled.folder import Series, bucket_of, deployed_document, series_of
+from core.environment.backups.scheduled.folder import Series, bucket_of, deployed_document, other_region, series_of
 from core.environment.backups.scheduled.keeping import passwords_in_bucket
 from core.environment.backups.scheduled.reading import passwords_at
 from core.environment.backups.scheduled.repositories import backups_of
@@ -44,7 +44,10 @@ def _is_news(context: EnvironmentContext) -> bool:
 
 
 def _try_bucket(context: EnvironmentContext, may_write: bool) -> None:
-    folder = bucket_of(backups_of(context.declared))
+    folder = bucket_of(backups := backups_of(context.declared))
+    # Without a region, restic asks the store for it; but Amazon's address has the region in it.
+    if (backups.region or not backups.endpoint) and (region := other_region(backups)):
+        raise Refusal(f"the bucket is in the region {region}", fix=f"set `backups.region: {region}`")
     earlier = series_of(folder, context.name)
     # Who may not read secrets must not learn whether a passphrase is the right one.
     if not surroundings().is_blind:

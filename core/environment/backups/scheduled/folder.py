@@ -13,7 +13,7 @@ from pathlib import Path
 from core.cluster.spec.trusted_authorities import read_authorities
 from core.model.environment import Environment
 from core.model.schema.duties import Backups
-from core.store.buckets.client import StoreLogin
+from core.store.buckets.client import StoreLogin, demanded_region
 from core.store.buckets.path import BucketPath, Location, files_in, folders_in, location
 from core.store.documents import parse_stored
 from core.store.secrets import read_secret
@@ -150,3 +150,10 @@ def with_login(store: Store, place: Location) -> Location:
 def _contains(backups: Backups, place: BucketPath) -> bool:
     endpoint = os.environ.get("AWS_ENDPOINT_URL", "").rstrip("/")
     return f"{place}/".startswith(f"{backups.bucket}/") and endpoint in ("", backups.store_url)
+
+
+def other_region(backups: Backups) -> str:
+    """The region that the bucket demands in place of the document's, or "". It blocks, and raises as `request` does."""
+    folder = bucket_of(backups)
+    assert folder.login is not None
+    return demanded_region(folder.bucket, f"{folder.key}/".lstrip("/"), folder.login)

@@ -14,7 +14,7 @@ from core.cluster.agent.gondolier_backup.settings import Repository
 from core.environment.backups.scheduled.folder import Series, files_if_any
 from core.environment.backups.scheduled.local_restic import local_restic
 from core.environment.backups.scheduled.repositories import password_file
-from core.store.buckets.client import configured_login
+from core.store.buckets.client import configured_login, demanded_region
 from core.store.buckets.path import Location
 from core.support.errors import Trouble
 
@@ -91,7 +91,7 @@ def _repository(place: Location, password: str) -> Repository:
         "AWS_ACCESS_KEY_ID": login.access_key_id,
         "AWS_SECRET_ACCESS_KEY": login.secret_access_key,
         "AWS_SESSION_TOKEN": login.token,
-        "AWS_DEFAULT_REGION": login.region,
+        "AWS_DEFAULT_REGION": login.region and (demanded_region(place.bucket, f"{place.key}/", login) or login.region),
     }
     url = f"s3:{login.endpoint.rstrip('/')}/{place.bucket}/{place.key}"
     return Repository(url, password, {name: value for name, value in variables.items() if value}, login.ca)
