@@ -18,6 +18,7 @@ from core.store.secrets import read_secret
 
 _SOCKET = "unix:///run/containerd/containerd.sock"
 
+CRICTL_SETTINGS = "/etc/crictl.yaml"
 _CERTS_D = "/etc/containerd/certs.d"
 _CA = "/etc/containerd/registry-ca.crt"
 
@@ -38,7 +39,7 @@ def runtime_state(blueprint: Blueprint, node: Node) -> DesiredState:
         directories=(Directory(_CERTS_D), Directory("/usr/local/sbin")),
         binaries=_tools(blueprint.versions),
         files=(
-            File("/etc/crictl.yaml", f"runtime-endpoint: {socket}\nimage-endpoint: {socket}\n{timeout}".encode()),
+            File(CRICTL_SETTINGS, f"runtime-endpoint: {socket}\nimage-endpoint: {socket}\n{timeout}".encode()),
             *registry_files(cluster),
         ),
     )

@@ -79,7 +79,7 @@ def node_step(context: ClusterContext, phase: Phase, node: Node, verify: Verify 
         phase,
         title.format(node.name, runtime=blueprint.cluster.runtime),
         node,
-        lambda: state(blueprint if phase is Phase.CONTROL_PLANE else blueprint.of_node(node), node),
+        lambda: state(blueprint.of_machine(node) if phase is Phase.CONTROL_PLANE else blueprint.of_node(node), node),
         deadline=NODE_STEP_SECONDS,
         verify=verify or _VERIFICATIONS.get(phase),
     )

@@ -65,6 +65,7 @@ class Quirks:
     wireguard_key: str = ""
     wireguard_peers: bytes = b""
     ipv6: tuple[str, ...] = ()
+    is_new: bool = False
 
 
 def quirks_of(facts: HostFacts) -> Quirks:
@@ -74,6 +75,7 @@ def quirks_of(facts: HostFacts) -> Quirks:
         cgroup_root=str(stated.get("cgroup_root", "")).removesuffix("/"),
         cgroup_driver=str(stated.get("cgroup_driver", "systemd")),
         cgroup_v1=facts.cgroup_v1,
+        is_new=not facts.authority,
         restrict_oom_score_adj=bool(stated.get("restrict_oom_score_adj", False)),
         conntrack_unwritable=bool(stated.get("conntrack_unwritable", False)),
         modules_loadable=bool(stated.get("modules_loadable", True)),
@@ -132,7 +134,12 @@ class Blueprint:
 
     def of_node(self, node: Node) -> Blueprint:
         """The blueprint of a node's own software, as opposed to that of the control plane and etcd."""
-        return replace(self, keeps_versions=True) if node.name in self.held else self
+        return replace(self, keeps_versions=True) if node.name in self.held else self.of_machine(node)
+
+    def of_machine(self, node: Node) -> Blueprint:
+        """A machine that is no node yet keeps no versions: what it has is Docker's, or a former cluster's."""
+        is_new = self.keeps_versions and self.quirks.get(node.name, Quirks()).is_new
+        return replace(self, keeps_versions=False) if is_new else self
 
     def versioned(self, state: DesiredState, *files: File) -> DesiredState:
         """With `keeps_versions`, mark the state's programs and these files, which name an image, as kept."""

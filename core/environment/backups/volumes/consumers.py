@@ -8,6 +8,7 @@ import shlex
 from collections.abc import AsyncIterator, Collection, Sequence
 from contextlib import asynccontextmanager
 
+from core.cluster.daemons.container_runtime import CRICTL_SETTINGS
 from core.cluster.volumes.placement import replica_of
 from core.engine.step import Report
 from core.environment.backups.volume_index import Volume
@@ -114,7 +115,8 @@ async def stop_pods(connection: Connection, volumes: Sequence[Volume], report: R
     """
     if running := await _is_active(connection, KUBELET):
         await connection.run(f"systemctl stop {KUBELET}")
-    if await _is_active(connection, "containerd.service"):
+    # Before a machine has become a node, its containerd may be Docker's, and has no pods.
+    if await _is_active(connection, "containerd.service") and await connection.read(CRICTL_SETTINGS):
         await _stop_containers(connection, volumes, report)
     return running
 
