@@ -234,6 +234,7 @@ CALLS: Mapping[str, Mapping[str, Call]] = {
         "restore_point": raises(Refusal, Path(__file__), passphrase),
         "volume_point": raises(Refusal, Path(__file__), passphrase, VolumeChoice("ledger")),
         "extract_volume": raises(Refusal, Path(__file__), passphrase, "ledger", Path(__file__).with_name("nothing")),
+        "save_draft": raises(Refusal, RestorePoint("lab", Path(__file__)), "", "lab.yaml", {}),
         "describe_restore": really_raises(Refusal, RestorePoint("lab", Path(__file__))),
         "restore": raises(Refusal, RestorePoint("lab", Path(__file__)), Lines()),
         "describe_recovery": raises(NotFound, "nope", "alpha"),

@@ -12,6 +12,7 @@ from core.api.home.printer import Printer
 from core.api.home.prompts import Passphrase
 from core.api.home.reports import Report
 from core.engine.cost import Cost
+from core.model.attachments.paths import Attachments
 from core.support.errors import Refusal
 
 if TYPE_CHECKING:
@@ -100,6 +101,8 @@ class RestorePoint:
     """How `file` was chosen from a directory."""
     volume: VolumeChoice | None = field(default=None, kw_only=True)
     """The only thing to restore, if any; `environment` is then the one that gets it."""
+    paths: tuple[str, ...] = field(default=(), kw_only=True)
+    """The paths of the backup's document, such as the folders of builds, whose content the backup has."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -267,6 +270,10 @@ class RestoresApi(Protocol):
 
     async def extract_volume(self, file: Location, passphrase: Passphrase, name: str, folder: Path) -> str:
         """Unpack one volume into a new or empty folder of this computer; returns a message."""
+        ...
+
+    async def save_draft(self, point: RestorePoint, text: str, file: str, attachments: Attachments) -> str:
+        """Like `DocumentsApi.apply`, but the point's `paths` get the backup's content."""
         ...
 
     async def describe_restore(

@@ -12,7 +12,7 @@ from core.api.home.choices import CloudChoices
 from core.api.home.documents import DocumentState, SavedDraft
 from core.api.local.documents import document_text, write_document
 from core.backend.documents.choices import cloud_choices
-from core.backend.documents.submitted import check_document
+from core.backend.documents.submitted import CheckedDocument, check_document
 from core.backend.records import Records
 from core.catalogue import find_warnings, library
 from core.catalogue.kept_images import kept_image_warnings
@@ -63,7 +63,10 @@ class Documents:
         self, text: str, file: str, base: int | None = None, *, attachments: Attachments | None = None
     ) -> str:
         """Save a document as a draft that is based on `base`, by default on what is deployed; mistakes are refused."""
-        checked = check_document(self.store, text, file, attachments)
+        return self.save(check_document(self.store, text, file, attachments), base)
+
+    def save(self, checked: CheckedDocument, base: int | None = None) -> str:
+        """Returns what became of the document, with its warnings."""
         environment = checked.environment
         record = self.store.environments.get(environment.name)
         checked.save(self.store, base)

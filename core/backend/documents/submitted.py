@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
 from core.environment.checks.document import find_mistakes
 from core.model.attachments.checking import Submission, checked_contents
-from core.model.attachments.content import Image, digest_of, encode
+from core.model.attachments.content import Content, Image, digest_of, encode
 from core.model.attachments.images import parse_config
 from core.model.attachments.paths import Attachments
 from core.model.attachments.pinning import with_digests
@@ -50,12 +51,18 @@ class CheckedDocument:
 
 
 def check_document(
-    store: Store, text: str, file: str, attachments: Attachments | None, *, source: str = ""
+    store: Store,
+    text: str,
+    file: str,
+    attachments: Attachments | None,
+    *,
+    source: str = "",
+    offered: Mapping[str, Content] | None = None,
 ) -> CheckedDocument:
     """Validate a document and its attachments, and return it with their digests.
 
     Raises `DocumentError` with the mistakes of the document or, if it has none, with those of its files. Digests are
-    looked up in the document's own environment, or in the `source` that it is a clone of.
+    looked up in the document's own environment, or in the `source` that it is a clone of, unless they are `offered`.
     """
     if problems := placeholder_problems(text, file):
         raise DocumentError(problems)
@@ -63,7 +70,9 @@ def check_document(
     submission = Submission(environment, text, file, attachments or {})
     of_environment = partial(store.attachments.get, source or environment.name)
     stored = store.attachments.of_any_environment if surroundings().is_own else of_environment
-    contents = checked_contents(submission, stored, read_settings().host_paths)
+    contents = checked_contents(
+        submission, lambda digest: (offered or {}).get(digest) or stored(digest), read_settings().host_paths
+    )
     encoded = {path: encode(content) for path, content in contents.items()}
     digests = {path: digest_of(content) for path, content in encoded.items()}
     by_digest = {digests[path]: content for path, content in encoded.items()}

@@ -13,6 +13,7 @@ from core.api.home.backups import RestorePoint, VolumeChoice
 from core.api.home.foreground import Outcome
 from core.api.home.printer import Printer
 from core.api.home.prompts import Passphrase
+from core.backend.maintenance.restore_draft import save_draft, stored_paths
 from core.backend.maintenance.restore_site import Site, open_site, present_document
 from core.backend.maintenance.volume_restores import VolumeRestores, extract, narrowed
 from core.backend.records import Records
@@ -63,6 +64,7 @@ from core.environment.restore.checks import (
 from core.environment.restore.empty_volumes import empty_volume_losses, recovery_losses
 from core.environment.restore.rollback import former_document, record_former_versions, rolled_back, version_changes
 from core.environment.restore.stages import prepare_restores, recovery_stages, requested_restore_stages, restore_stages
+from core.model.attachments.paths import Attachments
 from core.operations.journaling import OpenEntry
 from core.store.buckets.path import Location
 from core.store.documents import parse_stored
@@ -86,7 +88,13 @@ class Restores:
             return RestorePoint(source.environment, file, with_volumes)
         chosen = await choose_backup(self._store, file, passphrase)
         source = backup_source(chosen.backup, with_volumes=with_volumes)
-        return RestorePoint(source.environment, chosen.backup.file, with_volumes, chosen.passphrase, notes=chosen.notes)
+        point = RestorePoint(source.environment, chosen.backup.file, with_volumes, chosen.passphrase)
+        return replace(point, notes=chosen.notes, paths=tuple(stored_paths(chosen.backup)))
+
+    async def save_draft(self, point: RestorePoint, text: str, file: str, attachments: Attachments) -> str:
+        return save_draft(
+            self._records, reopen_backup(point.file, point.passphrase, self._store), text, file, attachments
+        )
 
     def _snapshot(self, file: Location) -> RestoreSource | None:
         file = with_login(self._store, file)

@@ -108,7 +108,10 @@ def _onto(point: RestorePoint, document: NamedDocument) -> RestorePoint:
         if document.environment != point.environment:
             what = f"the document declares {document.environment}, but the backup is of {point.environment}"
             raise Refusal(what, where=str(document.file), fix=f"write `environment: {point.environment}`")
-        return await document.save(backend)
+        if is_on_server(point.file) or not point.paths:
+            return await document.save(backend)
+        sent = await document.with_files(skip=point.paths)
+        return await backend.restores.save_draft(point, document.text, str(document.file), sent.attachments or {})
 
     for warning in run(save, local=not is_on_server(point.file)).splitlines()[1:]:
         say(warning, err=True)

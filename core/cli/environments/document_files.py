@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from collections.abc import Collection
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -37,12 +38,12 @@ class NamedDocument:
 
         return written_value(self.text, "environment") or parse(self.text, str(self.file)).name
 
-    async def with_files(self) -> DocumentFile:
-        """The text with the manifests, charts and own images that it names."""
+    async def with_files(self, skip: Collection[str] = ()) -> DocumentFile:
+        """The text with the manifests, charts and own images that it names, except at the paths to `skip`."""
         from core.api.local.attachments import read_attachments
 
         output = _BuildOutput()
-        attachments = await read_attachments(self.text, self._origin, build=output.add)
+        attachments = await read_attachments(self.text, self._origin, skip, build=output.add)
         output.end(failed=any(attachment.trouble for attachment in attachments.values()))
         return DocumentFile(self.text, str(self.file), attachments)
 

@@ -96,6 +96,7 @@ class AllRestores:
     ) -> None:
         self._places, self._local, self._remote, self._environments = places, local, remote, environments
         router = _RestoreRouter(places)
+        self.save_draft = local.save_draft
         self.describe_restore = router.call(local.describe_restore, remote.describe_restore)
         self.restore = router.call(local.restore, remote.restore)
         self.describe_recovery = router.call(local.describe_recovery, remote.describe_recovery)

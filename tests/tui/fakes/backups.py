@@ -26,6 +26,7 @@ from core.api.home.prompts import Passphrase
 from core.api.home.reports import Report
 from core.api.home.trash import TrashListing
 from core.api.objects import ClusterRef
+from core.model.attachments.paths import Attachments
 from core.store.buckets.path import Location
 from core.support.errors import NotFound, Refusal, Trouble
 
@@ -121,6 +122,9 @@ class FakeFiles:
     async def extract_volume(self, file: Location, passphrase: Passphrase, name: str, folder: Path) -> str:
         await self.volume_point(file, passphrase, VolumeChoice(name))
         return f"claim alpha/default/ledger is in {folder.name}"
+
+    async def save_draft(self, point: RestorePoint, text: str, file: str, attachments: Attachments) -> str:
+        raise Refusal("the file is no backup", where=str(point.file))
 
     async def describe_restore(
         self, point: RestorePoint, accepted: Collection[str] = (), *, roll_back: bool = False
