@@ -6,7 +6,8 @@ description: Feed reader, with all its data in PostgreSQL
 licence: Apache-2.0
 # The image has no entry point and no volume (miniflux/v2, packaging/docker/alpine/Dockerfile); the variables are in
 # miniflux.1, and its driver reads libpq's.
-image: miniflux/miniflux:2.3.3
+image: miniflux/miniflux:2.3.7
+former_images: ["miniflux/miniflux:2.3.3"]
 uses: [host, scheme, scope, password]
 parameters:
   database: {kind: application, entry: postgresql, title: Database, help: a PostgreSQL for it alone}

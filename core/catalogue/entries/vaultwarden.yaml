@@ -6,7 +6,8 @@ description: Password manager for Bitwarden's clients, with SQLite; needs HTTPS,
 licence: AGPL-3.0
 # /data has its database, attachments and keys (dani-garcia/vaultwarden, docker/Dockerfile.debian and .env.template).
 # Browsers open the vault only over HTTPS (README.md). /alive asks the database (src/api/web.rs).
-image: vaultwarden/server:1.37.2
+image: vaultwarden/server:1.38.0
+former_images: ["vaultwarden/server:1.37.2"]
 uses: [host, scheme, scope, storage, password]
 application:
   env: {DOMAIN: "${host-url}", ADMIN_TOKEN: "${password}", SIGNUPS_ALLOWED: "false"}

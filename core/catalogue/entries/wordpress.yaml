@@ -6,7 +6,8 @@ description: Blog and website, with MariaDB; it updates itself in its volume
 licence: GPL-2.0-or-later
 # Under the name docker-ensure-installed.sh, its start script fills an empty volume before any command, and its
 # wp-config.php reads these variables (docker-library/wordpress, docker-entrypoint.sh and wp-config-docker.php).
-image: wordpress:7.1-apache
+image: wordpress:7.2-apache
+former_images: ["wordpress:7.1-apache"]
 uses: [host, scheme, scope, storage, password]
 parameters:
   database: {kind: application, entry: mariadb, title: Database, help: a MariaDB for it alone}
@@ -27,6 +28,11 @@ application:
       define('WP_HOME', getenv('SITE_URL') ?: 'http://' . ($_SERVER['HTTP_HOST'] ?? 'localhost'));
       define('WP_SITEURL', WP_HOME);
   files:
+    # The image has no php.ini, and PHP's own limit is 2 MB (docker-library/wordpress#975).
+    /usr/local/etc/php/conf.d/uploads.ini: |
+      upload_max_filesize = 128M
+      post_max_size = 136M
+      memory_limit = 256M
     # The image creates no database, and would let the first visitor become the administrator.
     # The calls are those of WordPress' wp-admin/install.php.
     /usr/local/share/install.php: |
