@@ -63,9 +63,9 @@ class Documents:
         self, text: str, file: str, base: int | None = None, *, attachments: Attachments | None = None
     ) -> str:
         """Save a document as a draft that is based on `base`, by default on what is deployed; mistakes are refused."""
-        return self.save(check_document(self.store, text, file, attachments), base)
+        return self.keep(check_document(self.store, text, file, attachments), base)
 
-    def save(self, checked: CheckedDocument, base: int | None = None) -> str:
+    def keep(self, checked: CheckedDocument, base: int | None = None) -> str:
         """Returns what became of the document, with its warnings."""
         environment = checked.environment
         record = self.store.environments.get(environment.name)

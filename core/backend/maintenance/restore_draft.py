@@ -34,6 +34,6 @@ def save_draft(records: Records, backup: UnlockedExport, text: str, file: str, a
     rows = (row for row in read_rows(backup.read(ROWS))["attachments"] if row["digest"] in digests.values())
     offered = {row["digest"]: decode(zlib.decompress(row["content"])) for row in rows}
     pinned = with_digests(text, declared, digests | declared.attachments)
-    message = Documents(records).save(check_document(records.store, pinned, file, attachments, offered=offered))
+    message = Documents(records).keep(check_document(records.store, pinned, file, attachments, offered=offered))
     backup.keep_layers(records.store)
     return message

@@ -62,7 +62,7 @@ def etcd_state(blueprint: Blueprint, node: Node) -> DesiredState:
         files=(*files, root_only(drop_in_file("etcd", *_TUNING, *blueprint.oom_protection(node)))),
         units=(Unit("etcd.service", reads=(*reads, "/usr/local/bin/etcd")),),
     )
-    return blueprint.versioned(state)
+    return blueprint.of_machine(node).versioned(state)
 
 
 def _settings(blueprint: Blueprint, node: Node) -> bytes:
