@@ -6,6 +6,7 @@ from pathlib import Path
 
 from core.support.tar import tarfile
 from tests.buckets.scheduled import PASSPHRASE, needs_restic
+from tests.consent import accepting
 from tests.simulator.home import home_at
 
 pytestmark = needs_restic
@@ -22,5 +23,7 @@ def test_it_is_verified_and_has_the_data(tmp_path: Path) -> None:
         (backup,) = home.json("backups", str(tmp_path / "site"), "--verify")
         assert (backup["verified"], backup["clusters"], backup["volumes"]) == (True, ["alpha"], 4)
         for number, volume in enumerate(WRITTEN):
-            home.run("restore", backup["file"], "--volume", volume, "--to", str(folder := tmp_path / str(number)))
+            accepting(
+                home.run, "restore", backup["file"], "--volume", volume, "--to", str(folder := tmp_path / str(number))
+            )
             assert (folder / "canary").read_text() == "saved\n"

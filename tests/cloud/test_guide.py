@@ -13,6 +13,7 @@ import pytest
 from tests.cloud.host import NAME, OPERATOR, STRANGER, Cloud, cloud_running
 from tests.cloud.internet import PACKAGES, certify_registries, internet
 from tests.cloud.ports import listening, reachable
+from tests.consent import accepting
 from tests.kubernetes.lab import Lab, public_url
 from tests.mirror import store
 from tests.vms import image
@@ -129,7 +130,7 @@ def test_a_deleted_server_comes_back_at_its_address(site: Site) -> None:
     if site.is_cluster:
         assert "`gondolier restore FILE`" in site.lab.run("up", str(site.file), "--yes", code=4)
         backup = str(site.file.with_suffix(".backup"))
-        logged(site.lab, "restore", backup, "--yes", site.passphrase)
+        accepting(logged, site.lab, "restore", backup, "--yes", site.passphrase)
     else:
         site.up()
     assert (site.server.id != former.id, site.address) == (True, address)

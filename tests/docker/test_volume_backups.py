@@ -10,6 +10,7 @@ import pytest
 
 from core.environment.backups.importing import UnlockedExport, verify_checksum
 from core.environment.backups.volume_index import saved_volumes
+from tests.consent import accepting
 from tests.docker.conftest import ENVIRONMENT, DockerLab
 
 pytestmark = pytest.mark.long
@@ -64,7 +65,7 @@ def test_the_writer_keeps_running_and_both_volumes_are_consistent(lab: DockerLab
 
 def test_the_data_comes_back_under_the_running_container(lab: DockerLab, backup: Path) -> None:
     lab.on_machine(f"echo later >{LOG}/note")
-    assert "lost: box/log" in with_passphrase(lab, "restore", backup, "--yes")
+    assert "lost: box/log" in accepting(with_passphrase, lab, "restore", backup, "--yes")
     assert lab.on_machine("docker exec writer cat /log/note") == "saved\n"
     assert lab.plan(ENVIRONMENT) == []
 
@@ -92,7 +93,7 @@ def test_host_paths_are_saved_at_one_moment_and_come_back(lab: DockerLab, backup
     sizes = sizes_of_rows(file)
     assert (sizes["/data"] > 0, sizes["/srv/log"] - sizes["/data"] in (0, len("row\n"))) == (True, True)
     lab.on_machine("echo later >/data/note; touch /data/new; chmod 700 /data")
-    assert ":/data: what was written" in with_passphrase(lab, "restore", file, "--yes")
+    assert ":/data: what was written" in accepting(with_passphrase, lab, "restore", file, "--yes")
     assert lab.on_machine("docker exec writer cat /tables/note; ls -A /data") == "saved\nnote\nrows\n"
     assert lab.on_machine("stat -c '%u %a %m' /data; readlink /srv/log") == "70 750 /data\n/mnt/log\n"
     assert lab.on_machine("find / /srv /mnt -maxdepth 1 -name '.*.copy'") == ""
@@ -100,13 +101,13 @@ def test_host_paths_are_saved_at_one_moment_and_come_back(lab: DockerLab, backup
 
 def test_a_new_machine_gets_the_host_paths(lab: DockerLab) -> None:
     lab.run("destroy", ENVIRONMENT, "--yes")
-    with_passphrase(lab, "restore", lab.home / "paths.backup", "--yes")
+    accepting(with_passphrase, lab, "restore", lab.home / "paths.backup", "--yes")
     assert lab.on_machine("docker exec writer cat /tables/note; stat -c '%u %a' /data") == "saved\n70 750\n"
 
 
 def test_the_file_alone_brings_a_destroyed_host_back(lab: DockerLab, backup: Path) -> None:
     lab.run("destroy", ENVIRONMENT, "--yes")
-    with_passphrase(lab, "restore", backup, "--yes")
+    accepting(with_passphrase, lab, "restore", backup, "--yes")
     assert lab.on_machine(f"docker exec writer cat /log/note; stat -c '%u %g %a' {LOG}/note") == "saved\n70 71 640\n"
     assert lab.plan(ENVIRONMENT) == []
     lab.run("destroy", ENVIRONMENT, "--yes")

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.consent import accepting
 from tests.last_release import unpack_last_release
 from tests.simulator.applications.documents import application, document, host
 from tests.simulator.volumes.backed_up_data import DATA
@@ -29,7 +30,7 @@ def with_release(home: Operated, released: dict[str, str], *words: str) -> tuple
 
 def test_the_stored_backup_is_restored(tmp_path: Path) -> None:
     with operated(tmp_path) as home:
-        home.run("restore", SAMPLE, "--yes")
+        accepting(home.run, "restore", SAMPLE, "--yes")
         assert home.in_container("store", "cat /data/f /uploads/f") == "row\nphoto\n"
         assert home.saved() == {"box/ledger": True, "box//srv/uploads": True}
 

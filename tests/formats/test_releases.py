@@ -13,6 +13,7 @@ from cryptography import x509
 from core.store.machines import MachineRecord
 from core.store.store import Store
 from core.support.tar import tarfile
+from tests.consent import accepting
 from tests.simulator.home import Home, home_at
 
 SAMPLES = Path(__file__).parent
@@ -94,7 +95,7 @@ def test_a_home_opens_and_its_environment_is_deployed_again_on_the_same_machines
 def test_a_snapshot_and_a_backup_are_restored(home: Home) -> None:
     snapshot = min((home.path / "snapshots/shop").glob("*.db.gz"))
     for file in (snapshot, home.path.parent / "shop.backup"):
-        home.run("restore", str(file), "--yes")
+        accepting(home.run, "restore", str(file), "--yes")
         assert_is_ready(home)
 
 

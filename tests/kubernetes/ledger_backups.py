@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from pathlib import Path
 
+from tests.consent import accepting
 from tests.kubernetes.lab import Lab
 from tests.kubernetes.ledger import Ledger
 
@@ -27,7 +28,7 @@ def back_up(lab: Lab, ledger: Ledger, name: str) -> Backup:
 def restore(lab: Lab, ledger: Ledger, backup: Backup, passphrase: Path) -> str:
     """Only rows that were written after the backup may be lost, and the latest of them must be."""
     latest = ledger.acknowledged[-1]
-    report = lab.run("restore", str(backup.file), "--yes", "--passphrase-file", str(passphrase))
+    report = accepting(lab.run, "restore", str(backup.file), "--yes", "--passphrase-file", str(passphrase))
     missing = ledger.missing()
     print(f"{len(backup.rows)} rows are in {backup.file.name}; {len(missing)} later ones are lost")
     assert latest in missing

@@ -16,6 +16,7 @@ from pathlib import Path
 import pytest
 
 from core.providers.nspawn.provider import NspawnCloud
+from tests.consent import accepting
 from tests.kubernetes.authority import HMAC, Authority, authority_running, pebble_running
 from tests.kubernetes.lab import SUBNET, Lab, document
 from tests.kubernetes.probes import eventually
@@ -124,7 +125,7 @@ def test_an_older_snapshot_costs_no_order(secure: Lab, authority: Authority, sna
     assert all(before)
     if machine == "new":
         lose(secure, "kube-1")
-    secure.run("restore", str(snapshot), "--yes")
+    accepting(secure.run, "restore", str(snapshot), "--yes")
     eventually(lambda: reason(secure) == "Valid", "the agent has both certificates", 120)
     eventually(lambda: [authority.serial(host, FIRST) for host in (SHOP, LATE)] == before, "both are served", 120)
     assert (authority.orders(), authority.accounts()) == (2, 1)

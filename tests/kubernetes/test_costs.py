@@ -14,6 +14,7 @@ from typing import Any
 
 import pytest
 
+from tests.consent import accepting
 from tests.kubernetes.applications import catalogued, pod
 from tests.kubernetes.lab import Lab, document
 from tests.kubernetes.ledger import Ledger
@@ -129,7 +130,7 @@ def test_the_page_answers_when_a_restore_ends(lab: Lab, url: str, ledger: Ledger
     backup = (str(lab.home / "costs.backup"), "--passphrase-file", str(passphrase))
     assert "\nweb: 0 of " in lab.run("backup", NAME, *backup, "--volumes")
     since = time.time()
-    costs = run(lab, "restore", *backup, "--yes")
+    costs = accepting(run, lab, "restore", *backup, "--yes")
     assert_page_answers(url)
     assert_agrees(costs["web"], visitor, since)
     assert_agrees(costs["db"], ledger, since)

@@ -10,6 +10,7 @@ from contextlib import suppress
 import pytest
 
 from core.environment.access.cleanup import _SCRIPT as RETIRE
+from tests.consent import accepting
 from tests.kubernetes.lab import Lab, document, lab_running, public_url
 from tests.kubernetes.probes import assert_nothing_is_left, eventually, fetch
 from tests.manual.pages import blocks
@@ -80,7 +81,7 @@ def test_a_worker_gets_another_range_and_a_restore_brings_back_the_first(deploye
     print(deployed.run("deploy", "lab"))
     assert range_of_worker(deployed) != first
     assert_serves(deployed)
-    print(deployed.run("restore", str(snapshot), "--yes"))
+    print(accepting(deployed.run, "restore", str(snapshot), "--yes"))
     assert range_of_worker(deployed) == first
     assert_serves(deployed)
 

@@ -12,6 +12,7 @@ from typing import Any
 
 import pytest
 
+from tests.consent import accepting
 from tests.kubernetes.applications import catalogued, pod
 from tests.kubernetes.lab import Lab, document
 from tests.kubernetes.ledger import Ledger
@@ -94,7 +95,7 @@ def test_an_older_snapshot_restores_after_a_new_key(years: Lab, ledger: Ledger) 
     oldest = min((years.home / "snapshots" / "years").glob("*.db.gz"))
     years.run("rotate", "years", "encryption-key")
     check(years, ledger)
-    report = years.run("restore", str(oldest), "--yes")
+    report = accepting(years.run, "restore", str(oldest), "--yes")
     assert "where its data is" in report
     assert ".before-" not in report
     check_older_database(years, ledger, report)

@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from tests.consent import accepting
 from tests.kubernetes.applications import pod
 from tests.kubernetes.lab import Lab, Wire, registry_running
 from tests.kubernetes.probes import eventually
@@ -86,7 +87,7 @@ def test_all_are_saved(site: Lab) -> None:
 
 def test_the_running_pods_get_the_data_back(site: Lab) -> None:
     assert in_pods(site, "touch /data/new; echo later | tee /data/f") == ["later"] * 3
-    report = with_passphrase(site, "restore", "--yes")
+    report = accepting(with_passphrase, site, "restore", "--yes")
     assert [name for name in PODS if f"stopping pod {name}" not in report] == []
     eventually(
         lambda: in_pods(site, "cat /data/f; ls -A /data") == ["saved\nf"] * 3, "the pods read the backup's data", 180
@@ -95,5 +96,5 @@ def test_the_running_pods_get_the_data_back(site: Lab) -> None:
 
 def test_a_new_machine_gets_it(site: Lab) -> None:
     site.run("destroy", NAME, "--yes")
-    assert "starts empty" not in with_passphrase(site, "restore", "--yes")
+    assert "starts empty" not in accepting(with_passphrase, site, "restore", "--yes")
     eventually(lambda: in_pods(site, "cat /data/f") == ["saved"] * 3, "the pods read the backup's data", 180)

@@ -13,6 +13,7 @@ from typing import Any
 
 import pytest
 
+from tests.consent import accepting
 from tests.kubernetes.applications import Part, pod
 from tests.kubernetes.lab import Lab, document, lab_running
 from tests.kubernetes.ledger import Ledger
@@ -149,6 +150,6 @@ def test_a_backup_has_the_rows(kept: Site) -> None:
     for ledger in kept.ledgers.values():
         ledger.ask("delete from ledger")
     home = kept.lab.home
-    kept.lab.run("restore", str(home / "after"), "--yes", "--passphrase-file", str(home / "passphrase"))
+    accepting(kept.lab.run, "restore", str(home / "after"), "--yes", "--passphrase-file", str(home / "passphrase"))
     assert {place: rows & saved[place] for place, rows in kept.missing_rows().items() if rows & saved[place]} == {}
     eventually(lambda: kept.lab.json("status", NAME)["health"] == "well", "the health is well", 120)

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.buildah import needs_buildah
+from tests.consent import accepting
 from tests.kubernetes.inventory_machines import Entry, machines
 from tests.kubernetes.lab import Lab, public_url
 from tests.kubernetes.own_site import OwnSite
@@ -71,6 +72,6 @@ def test_versions_travel_by_their_layers(lab: Lab, site: OwnSite, rented: list[E
     user.run("destroy", name, "--yes")
     site.write("unreleased")
     moved = site.document(name, lab.registry, second)
-    user.run("restore", str(site.folder / f"{name}.backup"), "--document", moved, "--yes", *backup)
+    accepting(user.run, "restore", str(site.folder / f"{name}.backup"), "--document", moved, "--yes", *backup)
     assert page(user, name).startswith(b"one")
     user.run("destroy", name, "--yes")

@@ -17,6 +17,7 @@ import pytest
 from core.cluster.encryption.snapshot_keys import missing_keys
 from core.engine.step import Level
 from core.providers.nspawn.provider import NspawnCloud
+from tests.consent import accepting
 from tests.kubernetes.lab import Lab, document
 
 pytestmark = pytest.mark.long
@@ -115,7 +116,7 @@ def check_shop(lab: Lab) -> None:
 def test_a_deleted_namespace_comes_back(kept: Lab, backup: Path) -> None:
     kubectl(kept, "delete", "namespace", "shop", "--timeout=120s")
     kubectl(kept, "create", "namespace", "later")
-    timed("namespace restored", kept, "restore", str(backup), "--yes", *passphrase(kept))
+    accepting(timed, "namespace restored", kept, "restore", str(backup), "--yes", *passphrase(kept))
     check_shop(kept)
     assert "later" not in kubectl(kept, "get", "namespaces", "-o", "name")
 
@@ -130,7 +131,7 @@ def test_a_snapshot_is_restored_after_a_new_encryption_key(kept: Lab) -> None:
         assert missing_keys(content, []) == ["key-1"]
     kept.run("rotate", "kept", "encryption-key")
     before = revision(kept)
-    report = timed("restored with a retired key", kept, "restore", str(snapshot), "--yes")
+    report = accepting(timed, "restored with a retired key", kept, "restore", str(snapshot), "--yes")
     assert "Secrets with key-2" in report
     assert revision(kept) > before
     check_shop(kept)
@@ -144,7 +145,7 @@ def test_a_lost_quorum_is_recovered(kept: Lab) -> None:
     """Both workers are gone, and with them two of three members."""
     asyncio.run(lose(kept, "kube-2", "kube-3"))
     assert "gondolier recover kept/alpha" in kept.run("deploy", "kept", code=1)
-    timed("quorum recovered", kept, "recover", "kept/alpha", "--yes")
+    accepting(timed, "quorum recovered", kept, "recover", "kept/alpha", "--yes")
     check_shop(kept)
 
 
@@ -162,5 +163,5 @@ async def lose(lab: Lab, *names: str) -> None:
 def test_the_backup_alone_recreates_the_environment(kept: Lab, backup: Path, elsewhere: Lab) -> None:
     """In another home, after all machines were destroyed with their keys."""
     kept.run("destroy", "kept", "--yes")
-    timed("everything made again", elsewhere, "restore", str(backup), "--yes", *passphrase(elsewhere))
+    accepting(timed, "everything made again", elsewhere, "restore", str(backup), "--yes", *passphrase(elsewhere))
     check_shop(elsewhere)

@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 
 from core.cluster.templates import TEMPLATES
+from tests.consent import accepting
 from tests.kubernetes.lab import Lab, document
 from tests.kubernetes.probes import eventually
 
@@ -78,7 +79,7 @@ def test_calico_restarts_only_the_pods_with_newer_addresses(single: Lab) -> None
     single.run("action", "single/alpha", "reboot")
     wait_for_replicas(single, 2)
     (of_host_network,) = sandboxes(single, "--name", "calico-kube-controllers")
-    report = single.run("restore", str(before), "--yes")
+    report = accepting(single.run, "restore", str(before), "--yes")
     wait_for_replicas(single, 2)
     assert "newer than the snapshot" in report
     exit_codes = "jsonpath={.items[*].status.containerStatuses[*].lastState.terminated.exitCode}"
@@ -86,7 +87,7 @@ def test_calico_restarts_only_the_pods_with_newer_addresses(single: Lab) -> None
     running = sandboxes(single)
     assert of_host_network in running
 
-    report = single.run("restore", str(snapshot(single)), "--yes")
+    report = accepting(single.run, "restore", str(snapshot(single)), "--yes")
     assert "newer than the snapshot" not in report
     assert "may have no network" not in report
     assert sandboxes(single) == running
@@ -112,7 +113,7 @@ def test_flannel_keeps_the_newer_subnet(single: Lab) -> None:
     single.run("action", "single/alpha", "reboot")
     wait_for_replicas(single, 2)
     running = sandboxes(single)
-    single.run("restore", str(before), "--yes")
+    accepting(single.run, "restore", str(before), "--yes")
     kubectl(single, "scale", "deployment/web", "--replicas=3")
     wait_for_replicas(single, 3)
     assert on_machine(single, show) == newer

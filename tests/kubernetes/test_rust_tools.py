@@ -8,6 +8,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from tests.consent import accepting
 from tests.kubernetes.applications import pod
 from tests.kubernetes.inventory_machines import Entry, machines
 from tests.kubernetes.lab import Lab, document, public_url
@@ -82,7 +83,7 @@ def test_volumes_are_saved_and_restored(lab: Lab, hosts: dict[str, Entry]) -> No
     saved = in_volumes("head -c 5000000 /dev/urandom >file && sha256sum file")
     print(lab.run("backup", "rust", *backup, "--volumes"))
     in_volumes("rm file")
-    print(lab.run("restore", *backup, "--yes"))
+    print(accepting(lab.run, "restore", *backup, "--yes"))
     check_pages(lab)
     assert in_volumes("sha256sum file") == saved
 

@@ -19,6 +19,7 @@ from typing import Any
 import pytest
 import yaml
 
+from tests.consent import accepting
 from tests.kubernetes.applications import catalogued, pod
 from tests.kubernetes.authority import Authority, authority_running
 from tests.kubernetes.inventory_machines import Entry, cut_power, machines, power_on
@@ -234,7 +235,9 @@ def test_one_command_brings_everything_back_on_another_machine(site: Site, ledge
     print(f"the dead machine was reported after {time.monotonic() - started:.0f} s")
     site.machine, started = "second", time.monotonic()
     document = site.write_document(lab)
-    print(report := lab.run("restore", FOLDER, "--document", document, "--yes", *site.passphrase, timeout=1100))
+    print(
+        report := accepting(lab.run, "restore", FOLDER, "--document", document, "--yes", *site.passphrase, timeout=1100)
+    )
     print(f"restored in {time.monotonic() - started:.0f} s")
 
     assert "in no backup" not in lab.run("status", "site")

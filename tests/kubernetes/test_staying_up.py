@@ -14,6 +14,7 @@ from typing import Any
 
 import pytest
 
+from tests.consent import accepting
 from tests.kubernetes.lab import Lab
 from tests.kubernetes.ledger import Ledger
 from tests.kubernetes.served_site import FOLDER, NAME, SETTINGS, Site
@@ -224,7 +225,7 @@ def test_server_and_cluster_come_back_from_the_bucket(site: Site, ledger: Ledger
     site.host.run("server", "restore", own["file"], *passphrase)
     site.server.start()
     (backup,) = site.user.json("backups", f"server:{NAME}")
-    site.run("restore", backup["file"], "--yes")
+    accepting(site.run, "restore", backup["file"], "--yes")
     assert not ledger.missing() & saved
     print(f"FIGURE back with {len(saved)} rows after {time.time() - began:.0f} s")
     assert sql(site, "select count(*) from ballast") == "1000000"

@@ -12,6 +12,7 @@ from typing import Any
 
 import pytest
 
+from tests.consent import accepting
 from tests.kubernetes.applications import catalogued, pod
 from tests.kubernetes.lab import Lab, document, lab_running, public_url
 from tests.kubernetes.ledger import Ledger
@@ -108,7 +109,7 @@ def test_a_backup_restores_objects_and_rows(story: Lab, ledger: Ledger) -> None:
     ledger.wait_for_writes()
     later = ledger.acknowledged[-1]
 
-    story.run("restore", *backup, "--yes")
+    accepting(story.run, "restore", *backup, "--yes")
 
     missing = ledger.missing()
     assert later in missing and not missing & saved

@@ -16,6 +16,7 @@ from typing import Any
 import pytest
 
 from core.cluster.encryption.snapshot_label import read_label
+from tests.consent import accepting
 from tests.kubernetes.lab import Lab, Wire, document, public_url
 from tests.kubernetes.steady_requests import Requests
 from tests.mirror import images, registry, store
@@ -154,6 +155,6 @@ def test_an_upgrade_is_undone_with_its_snapshot(years: Lab, kubeconfig: Path) ->
     years.kubectl(kubeconfig, "create", "configmap", "later")
     before = store.kubernetes("1.36")
     snapshot = max(file for file in (years.home / "snapshots" / "years").iterdir() if written_by(file) == before)
-    print(years.run("restore", str(snapshot), "--yes", "--roll-back", timeout=PATIENCE))
+    print(accepting(years.run, "restore", str(snapshot), "--yes", "--roll-back", timeout=PATIENCE))
     check(years, kubeconfig, before)
     assert "later" not in years.kubectl(kubeconfig, "get", "configmaps", "-o", "name")

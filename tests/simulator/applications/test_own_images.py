@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.consent import accepting
 from tests.images import write_version
 from tests.simulator.home import Home, home_at
 
@@ -139,7 +140,7 @@ def test_a_backup_brings_the_images_to_new_machines_of_another_home(home: Home, 
     assert layers(home) == []
     with home_at(tmp_path / "other") as other:
         other.environ["GONDOLIER_PASSPHRASE"] = home.environ["GONDOLIER_PASSPHRASE"]
-        report = other.run("restore", str(home.path / "lab.backup"), "--yes", "--verbose")
+        report = accepting(other.run, "restore", str(home.path / "lab.backup"), "--yes", "--verbose")
         # The cluster's snapshot may have pods of the version before.
         assert sorted(SENT.findall(report)) == [("box", "2"), ("kube-2", "1"), ("kube-2", "2")]
         other.run("status", "lab", "--check")
@@ -150,7 +151,7 @@ def test_a_restore_onto_a_document_starts_nothing_that_was_never_deployed(home: 
     with home_at(tmp_path / "other") as other:
         other.environ["GONDOLIER_PASSPHRASE"] = home.environ["GONDOLIER_PASSPHRASE"]
         document = str(home.path / "lab.yaml")
-        other.run("restore", str(home.path / "lab.backup"), "--yes", "--document", document)
+        accepting(other.run, "restore", str(home.path / "lab.backup"), "--yes", "--document", document)
         assert other.json("plan", "lab") == []
         assert sent(other.run("up", "--yes", "--verbose", document)) == {"kube-2": 1, "box": 1}
 

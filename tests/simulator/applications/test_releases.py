@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.consent import accepting
 from tests.releases import Operator, Part, isolate_helm, manifest, needs_helm, release
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, application, document, pod, port
@@ -58,7 +59,7 @@ async def test_a_restore_upgrades_no_release(operator: Operator, tmp_path: Path)
     await operator.deploy(SITE)
     await asyncio.to_thread(home.run, "backup", "lab", str(tmp_path / "lab.backup"))
     await operator.deploy(SITE | {"values": SITE["values"] | {"greeting": "Ahoy"}})
-    report = await asyncio.to_thread(home.run, "restore", str(tmp_path / "lab.backup"), "--yes")
+    report = await asyncio.to_thread(accepting, home.run, "restore", str(tmp_path / "lab.backup"), "--yes")
     assert "left to `gondolier deploy lab`: Helm release shop" in report
     assert await operator.lab.condition("Ready", "shop") == ("True", "revision 1 of shop-1.0.0 is deployed")
 

@@ -16,6 +16,7 @@ from core.cluster.spec.keyring import ENCRYPTION, configuration, new_key
 from core.engine.lock import acquire
 from core.simulator.client import Client
 from core.store.store import Store
+from tests.consent import accepting
 from tests.simulator.lab import deployed
 from tests.simulator.scenario import Scenario
 
@@ -58,7 +59,7 @@ def test_a_refused_restore_leaves_the_keys_alone(scenario: Scenario, backup: Pat
 def test_a_restore_adds_its_key_and_leaves_a_draft_alone(scenario: Scenario, backup: Path) -> None:
     present = scenario.keyring.active
     scenario.apply(TEXT.replace('"1.36"', '"1.35"'))
-    scenario.run("restore", backup, "--yes")
+    accepting(scenario.run, "restore", backup, "--yes")
     assert scenario.secrets() == {"first"}
     assert scenario.keyring.accepted == present
     assert "cannot be downgraded" in scenario.run("plan", "lab", status=4)
@@ -71,7 +72,7 @@ def test_a_snapshot_from_before_a_rotation_is_restored(scenario: Scenario) -> No
     before_the_restore = scenario.snapshots()[-1]
     scenario.run("rotate", "lab", "encryption-key")
     assert [key.name for key in scenario.keys_on_machine()] == ["key-3"]
-    scenario.run("restore", before_the_restore, "--yes")
+    accepting(scenario.run, "restore", before_the_restore, "--yes")
     assert scenario.secrets() == {"first", "second"}
     scenario.assert_settled()
 

@@ -17,6 +17,7 @@ import pytest
 import pytest_asyncio
 
 from core.simulator.world import World
+from tests.consent import accepting_async
 from tests.simulator.applications.documents import application, pod
 from tests.simulator.deployments.inventory_site import Site
 from tests.simulator.inventory_lab import InventoryLab, use_fake_artifacts
@@ -150,7 +151,7 @@ async def test_an_empty_home_needs_only_the_file_and_the_new_machines(site: Rent
         await site.rent(name, node)
     site.key.unlink()
     del os.environ["TOKEN"]
-    output = await site.run("new", "restore", site.backup, "--document", site.file, "--yes")
+    output = await accepting_async(site.run, "new", "restore", site.backup, "--document", site.file, "--yes")
     assert f"{site.key} is missing here" in output
     assert "the variable TOKEN is missing here" in output
     await site.assert_back("new")

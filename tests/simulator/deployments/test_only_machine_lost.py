@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.consent import accepting
 from tests.simulator.home import Home, document, home_at
 
 TEXT = document(workers=0, gateways=0, replicas=1)
@@ -28,7 +29,7 @@ def test_a_snapshot_brings_it_back(home: Home) -> None:
     assert "`gondolier restore FILE`" in refusal
     assert "gondolier recover" not in refusal
     assert "`gondolier restore FILE`" in home.json("status", "lab")["components"][0]["conditions"][0]["message"]
-    home.run("restore", str(max(home.path.glob("snapshots/lab/*.db.gz"))), "--yes")
+    accepting(home.run, "restore", str(max(home.path.glob("snapshots/lab/*.db.gz"))), "--yes")
     assert home.json("plan", "lab") == []
 
 

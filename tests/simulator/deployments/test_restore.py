@@ -26,6 +26,7 @@ from core.model.document import parse
 from core.simulator.client import Client
 from core.store.store import Store
 from core.support.errors import Refusal
+from tests.consent import accepting
 from tests.simulator.admin_lab import AdminLab
 from tests.simulator.home import document
 from tests.simulator.lab import Lab, deployed, is_ready
@@ -118,7 +119,7 @@ def test_a_deleted_namespace_comes_back(home: Path, backup: Path) -> None:
             await asyncio.sleep(0.1)
 
     with_api(home, mistake)
-    output = run(home, "restore", str(backup), answer="lab")
+    output = accepting(run, home, "restore", str(backup), answer="lab")
     assert "cluster alpha goes back to " in output
     assert re.search(r"created since, and lost: 1 namespace\b", output)
     assert with_api(home, prices) == {"apple": "3"}
@@ -138,7 +139,7 @@ def test_the_file_alone_makes_a_destroyed_cluster_again(home: Path, backup: Path
     """In another home, which could not reach the machines of the first one either."""
     run(home, "destroy", "lab", "--yes")
     assert not (home / "snapshots" / "lab").exists()
-    output = run(elsewhere, "restore", str(backup), answer="lab")
+    output = accepting(run, elsewhere, "restore", str(backup), answer="lab")
     assert "environment lab is not in this home: it is recreated from the file" in output
     assert with_api(elsewhere, prices) == {"apple": "3"}
     asyncio.run(settled(elsewhere))
@@ -161,7 +162,7 @@ def test_a_lost_quorum_is_recovered_from_the_member_that_is_left(elsewhere: Path
     assert "lost its quorum, and does not answer on kube-2, gateway-1" in output
     assert "`gondolier recover lab/alpha`" in output
     assert "`gondolier recover lab/alpha`" in refused
-    question = run(elsewhere, "recover", "lab/alpha", answer="lab")
+    question = accepting(run, elsewhere, "recover", "lab/alpha", answer="lab")
     assert "etcd of alpha restarts from the state of kube-1, revision " in question
     assert with_api(elsewhere, prices) == {"apple": "3"}
     asyncio.run(settled(elsewhere))
@@ -183,7 +184,7 @@ def test_an_empty_replacement_does_not_hide_a_lost_quorum(elsewhere: Path) -> No
 def test_a_deployment_finishes_a_recovery_that_has_only_made_machines(elsewhere: Path) -> None:
     with pytest.MonkeyPatch.context() as patched:
         patched.setattr(restore, "_unpack", interrupted)
-        run(elsewhere, "recover", "lab/alpha", "--yes", status=1)
+        accepting(run, elsewhere, "recover", "lab/alpha", "--yes", status=1)
     run(elsewhere, "deploy", "lab")
     assert with_api(elsewhere, prices) == {"apple": "3"}
     asyncio.run(settled(elsewhere))

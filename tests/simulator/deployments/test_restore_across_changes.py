@@ -22,6 +22,7 @@ from core.engine.step import Step
 from core.machines.state import File
 from core.providers.marks import UNREADABLE, read_mark
 from core.support.errors import Refusal
+from tests.consent import accepting
 from tests.simulator.admin_lab import AdminLab
 from tests.simulator.lab import deployed
 from tests.simulator.scenario import Scenario
@@ -72,7 +73,7 @@ def test_a_restore_keeps_the_versions_and_names_the_claims_that_it_loses(scenari
     claims = "/api/v1/namespaces/default/persistentvolumeclaims"
     scenario.ask("create", claims, {"metadata": {"name": "ledger"}, "spec": CLAIM})
     scenario.ask("delete", "/api/v1/namespaces/kube-system/services/kube-dns")
-    output = scenario.run("restore", copy, "--yes")
+    output = accepting(scenario.run, "restore", copy, "--yes")
     assert "lost: alpha/default/ledger" in output
     assert "keeps its versions; --roll-back would undo its upgrade: kubernetes 1.36" in output
     assert (scenario.secrets(), versions(scenario)) == ({"first"}, {"1.36"})
@@ -83,7 +84,7 @@ def test_a_snapshot_without_a_label_is_restored_and_the_revision_leaps_again(sce
     old.write_bytes(gzip.compress(gzip.decompress(copy.read_bytes())))
     assert "does not say which versions" in scenario.refused("restore", old, "--yes", "--roll-back")
     before = revision(scenario)
-    scenario.run("restore", old, "--yes")
+    accepting(scenario.run, "restore", old, "--yes")
     assert revision(scenario) > before + REVISION_BUMP // 2
     assert scenario.secrets() == {"first"}
 
@@ -96,7 +97,7 @@ def test_a_deployment_finishes_an_interrupted_rollback(
 
     with monkeypatch.context() as patched:
         patched.setattr(restore, "_exchange", interrupted)
-        scenario.run("restore", copy, "--yes", "--roll-back", status=1)
+        accepting(scenario.run, "restore", copy, "--yes", "--roll-back", status=1)
     scenario.run("deploy", "lab")
     assert (scenario.secrets(), versions(scenario)) == ({"first"}, {"1.35"})
     scenario.assert_settled()
@@ -112,7 +113,9 @@ def test_an_upgrade_that_stopped_is_undone_with_its_snapshot(scenario: Scenario)
     upgrade_snapshot = scenario.snapshots()[-1]
     scenario.run("maintain", "lab", "--keep", "1", status=1)
     assert scenario.snapshots()[:-1] == [upgrade_snapshot]
-    assert "the upgrade of alpha is undone" in scenario.run("restore", upgrade_snapshot, "--roll-back", answer="lab")
+    assert "the upgrade of alpha is undone" in accepting(
+        scenario.run, "restore", upgrade_snapshot, "--roll-back", answer="lab"
+    )
     assert (scenario.secrets(), versions(scenario)) == ({"first"}, {"1.35"})
     scenario.assert_settled()
 
@@ -153,7 +156,7 @@ def test_an_old_backup_takes_its_machines_back_from_a_later_home(scenario: Scena
     newer = scenario.keyring.active
     scenario.with_lab(moved)
     scenario.run("abandon", "lab", "--yes")
-    scenario.run("restore", scenario.home / "lab.backup", "--yes")
+    accepting(scenario.run, "restore", scenario.home / "lab.backup", "--yes")
     assert (scenario.secrets(), scenario.keyring.active) == ({"first"}, newer)
     scenario.assert_settled()
 
@@ -163,7 +166,7 @@ def test_a_backup_is_restored_into_a_later_cluster_whose_key_has_the_same_name(s
     scenario.apply(TEXT)
     scenario.run("deploy", "lab")
     present = scenario.keyring.active
-    scenario.run("restore", scenario.home / "lab.backup", "--yes")
+    accepting(scenario.run, "restore", scenario.home / "lab.backup", "--yes")
     assert [key.name for key in scenario.keyring.known] == ["key-1", "key-1"]
     assert (scenario.secrets(), scenario.keyring.active) == ({"first"}, present)
     scenario.assert_settled()

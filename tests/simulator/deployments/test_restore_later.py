@@ -15,6 +15,7 @@ from core.cluster.plan import restore
 from core.cluster.spec.key_rotation import EncryptionKey
 from core.cluster.spec.pki import Pki
 from core.support.errors import Refusal
+from tests.consent import accepting
 from tests.simulator.lab import deployed
 from tests.simulator.scenario import Scenario
 
@@ -47,7 +48,7 @@ def test_the_machines_stay_those_of_the_deployed_document(scenario: Scenario) ->
         scenario.apply(document(*sizes))
         scenario.run("deploy", "lab")
         present = nodes(scenario)
-        report = scenario.run("restore", snapshot, "--yes")
+        report = accepting(scenario.run, "restore", snapshot, "--yes")
         assert (nodes(scenario), scenario.secrets()) == (present, {"first"})
         assert ("started calico-node.service" in report) == (sizes == (3, 1)), "only on nodes that the snapshot lacks"
         scenario.assert_settled()
@@ -63,7 +64,7 @@ def test_a_snapshot_from_the_middle_of_a_rotation_gets_both_keys(scenario: Scena
     snapshot = scenario.snapshots()[-1]
     for _ in range(2):
         scenario.run("rotate", "lab", "encryption-key")
-    scenario.run("restore", snapshot, "--yes")
+    accepting(scenario.run, "restore", snapshot, "--yes")
     assert scenario.secrets() == {"first", "second"}
     scenario.assert_settled()
 
@@ -75,7 +76,7 @@ async def interrupted(*arguments: object) -> None:
 def test_a_restore_that_was_interrupted_after_etcd_started_still_restarts_the_daemons(scenario: Scenario) -> None:
     with pytest.MonkeyPatch.context() as patched:
         patched.setattr(restore, "_restart_watchers", interrupted)
-        scenario.run("restore", scenario.home / "lab.backup", "--yes", status=1)
+        accepting(scenario.run, "restore", scenario.home / "lab.backup", "--yes", status=1)
     with pytest.MonkeyPatch.context() as patched:
         patched.setattr(restore, "_exchange", interrupted)
         patched.setattr(restore, "_restart_watchers", restart := AsyncMock(wraps=restore._restart_watchers))
@@ -88,7 +89,7 @@ def test_the_key_of_an_interrupted_restore_stays_until_the_next_rotation(scenari
     with pytest.MonkeyPatch.context() as patched:
         patched.setattr(restore, "_exchange", interrupted)
         for _ in range(2):
-            scenario.run("restore", scenario.home / "lab.backup", "--yes", status=1)
+            accepting(scenario.run, "restore", scenario.home / "lab.backup", "--yes", status=1)
     scenario.run("deploy", "lab")
     scenario.run("maintain", "lab", "--keep", "1")
     assert scenario.secrets() == {"first", "second"}
@@ -101,7 +102,7 @@ def test_the_snapshot_of_a_removed_cluster_gets_its_key_from_the_trash(scenario:
     for text in (f"{EMPTY}components: []\n", document(1, 1)):
         scenario.apply(text)
         scenario.run("deploy", "lab")
-    scenario.run("restore", max((scenario.home / "trash").rglob("alpha-*.db.gz")), "--yes")
+    accepting(scenario.run, "restore", max((scenario.home / "trash").rglob("alpha-*.db.gz")), "--yes")
     assert scenario.secrets() == {"first", "second"}
     scenario.assert_settled()
 
@@ -111,6 +112,6 @@ def test_a_home_that_has_lost_its_keys_gets_them_from_the_backup_and_the_machine
     scenario.run("rotate", "lab", "encryption-key")
     newer = scenario.keyring.active
     shutil.rmtree(scenario.home / "keys/lab")
-    assert "this home lacks keys" in scenario.run("restore", scenario.home / "later.backup", answer="lab")
+    assert "this home lacks keys" in accepting(scenario.run, "restore", scenario.home / "later.backup", answer="lab")
     assert ("first" in scenario.secrets(), scenario.keyring.active) == (True, newer)
     scenario.assert_settled()

@@ -20,6 +20,7 @@ from core.model.schema.components import MODELS
 from core.simulator.client import Client
 from core.store.store import Store
 from core.support.errors import Refusal
+from tests.consent import accepting_async
 from tests.releases import Operator, Part, isolate_helm, needs_helm
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, application, document, pod, to
@@ -227,7 +228,7 @@ async def test_a_restore_leaves_the_applications_as_the_snapshot_has_them(
     await operator.deploy(*declared(2), BARE | {"name": "late", "replicas": 1})
     container = await APPLICATIONS["box"].state(lab)
 
-    report = left(await command(lab, "restore", str(folder / "lab.backup"), "--yes"))
+    report = left(await accepting_async(command, lab, "restore", str(folder / "lab.backup"), "--yes"))
     assert await editions() == saved
     assert await APPLICATIONS["box"].state(lab) == container
     for change in ("update ConfigMap settings", "update Helm release shop", "update Deployment web"):

@@ -13,6 +13,7 @@ from core.cluster.networks import NETWORKS
 from core.cluster.nodes import registration
 from core.model.schema.cluster import POD_NETWORKS, Network
 from core.providers.traffic import OVERLAYS
+from tests.consent import accepting
 from tests.simulator.admin_lab import AdminLab
 from tests.simulator.lab import deployed, opened
 from tests.simulator.network.samples import SAMPLES, document
@@ -73,7 +74,7 @@ def test_a_worker_joins_outlives_a_restore_and_leaves(scenario: Scenario) -> Non
     scenario.run("maintain", "lab")
     snapshot = scenario.snapshots()[-1]
     assert scenario.with_lab(lambda lab: lab.act("alpha", "scale-workers-up")).good
-    scenario.run("restore", snapshot, "--yes")
+    accepting(scenario.run, "restore", snapshot, "--yes")
     scenario.run("deploy", "lab")
     assert_connected(scenario, 4)
     assert scenario.with_lab(lambda lab: lab.act("alpha", "scale-workers-down")).good
@@ -97,5 +98,5 @@ def test_an_upgrade_and_reboots_keep_the_network(scenario: Scenario) -> None:
 def test_a_destroyed_cluster_comes_back_from_its_backup(scenario: Scenario) -> None:
     scenario.run("backup", "lab", scenario.home / "lab.backup")
     scenario.run("destroy", "lab", "--yes")
-    scenario.run("restore", scenario.home / "lab.backup", "--yes")
+    accepting(scenario.run, "restore", scenario.home / "lab.backup", "--yes")
     assert_connected(scenario, 3)

@@ -12,6 +12,7 @@ import pytest
 
 from core.simulator.kubernetes.kubelet.databases import ACCOUNTS
 from tests.simulator.passwords.shop import FIRST, MARIADB, MONGO, POSTGRES, SECOND, THIRD, Engine, Shop, deployed
+from tests.consent import accepting
 from tests.simulator.volumes.one_volume import run
 
 pytestmark = pytest.mark.timeout(400)
@@ -86,7 +87,7 @@ def test_a_restore_ends_the_offer_of_a_copy_with_another_generated_password(home
     shops[1].but(db=own | {"image": "example.org/db:2"}).up()
     state = f"printenv PASSWORD; cat {POSTGRES.directory}/f"
     for place, volume in (("db", "alpha/default/rows"), ("box/db", "box/rows")):
-        output = run(home, "restore", home / "lab.backup", "--volume", volume, "--to", "staging", "--yes")
+        output = accepting(run, home, "restore", home / "lab.backup", "--volume", volume, "--to", "staging", "--yes")
         assert f"no roll-back of {place} takes its copy" in output
         shops[1].see(place, f"echo restored > {POSTGRES.directory}/f")
         run(home, "rollback", f"staging/{place}", "--yes")

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.consent import accepting
 from tests.simulator.passwords.shop import FIRST, MARIADB, MYSQL, POSTGRES, SECOND, THIRD, Engine, Shop, deployed
 from tests.simulator.volumes.one_volume import run
 
@@ -59,7 +60,7 @@ def test_restored_data_gets_the_password_of_its_place(home: Path, engine: Engine
     run(home, "backup", "lab", home / "lab.backup", "--volumes")
     staging = deployed(home, engine, THIRD, "staging")
     for _, volume in VOLUMES:
-        run(home, "restore", home / "lab.backup", "--volume", volume, "--to", "staging", "--yes")
+        accepting(run, home, "restore", home / "lab.backup", "--volume", volume, "--to", "staging", "--yes")
     assert_settled(staging, THIRD)
 
 
@@ -69,7 +70,7 @@ def test_a_whole_restore_keeps_the_password_of_the_document(home: Path) -> None:
     shop.set_password(SECOND)
     shop.up()
     for options in (["--no-volumes"], []):
-        run(home, "restore", home / "lab.backup", "--yes", *options)
+        accepting(run, home, "restore", home / "lab.backup", "--yes", *options)
         assert shop.logins() == [SECOND] * 2
 
 

@@ -10,6 +10,7 @@ import pytest
 from core.api.home.maintenance import Retention
 from core.kube.client import paths
 from core.support.errors import Refusal
+from tests.consent import accepting_async
 from tests.simulator.home import Home, document
 from tests.simulator.lab import Lines, is_ready
 from tests.simulator.upkeep.site import Site, events
@@ -100,7 +101,7 @@ async def test_the_next_minor_version_and_a_blocked_drain_are_refused(site: Site
 
 async def test_a_roll_back_takes_the_chosen_nodes_back(site: Site, home: Path) -> None:
     before_upgrade = min((home / "snapshots" / "lab").glob("alpha*.db.gz"))
-    await command(home, "restore", str(before_upgrade), "--roll-back", "--yes")
+    await accepting_async(command, home, "restore", str(before_upgrade), "--roll-back", "--yes")
     assert (await api_version(site), await upgraded(site)) == ("v1.35", set())
 
 

@@ -11,6 +11,7 @@ import pytest
 
 from core.cluster.spec import pki
 from core.store.store import Store
+from tests.consent import accepting
 from tests.simulator.admin_lab import AdminLab
 from tests.simulator.home import Home, document, home_at
 
@@ -79,7 +80,7 @@ def test_an_upgrade_stops_if_etcd_stays_down_and_succeeds_after_recovery(stopped
     report = stopped.run("deploy", "lab", status=1)
     assert "upgrade needs etcd" in report
     assert "`gondolier recover lab/alpha`" in report
-    stopped.run("recover", "lab/alpha", "--yes")
+    accepting(stopped.run, "recover", "lab/alpha", "--yes")
     assert "kubernetes 1.36.4 →" in stopped.run("plan", "lab")
     stopped.run("deploy", "lab")
     assert stopped.json("plan", "lab") == []

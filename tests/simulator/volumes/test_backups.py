@@ -19,6 +19,7 @@ from core.kube.client import paths
 from core.simulator.client import Client
 from core.store import sealed
 from core.store.store import Store
+from tests.consent import accepting
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, application, document, host, pod
 from tests.simulator.lab import PATIENCE, Lab
@@ -136,7 +137,7 @@ def test_a_protected_environment_keeps_its_data_until_the_loss_is_accepted(
 
 def test_a_restore_puts_the_data_back_under_running_applications(home: Path, backup: Path) -> None:
     in_both(home, "echo later > /data/f; echo later > /data/g")
-    question, _, report = run(home, "restore", backup, answer="lab").partition("Type the environment's name")
+    question, _, report = accepting(run, home, "restore", backup, answer="lab").partition("Type the environment's name")
     assert "claim alpha/default/ledger gets the data that it has in the backup" in question
     assert "volume box/ledger gets the data" in question
     assert "lost: alpha/default/ledger" in report
@@ -146,7 +147,7 @@ def test_a_restore_puts_the_data_back_under_running_applications(home: Path, bac
 
 def test_the_volumes_can_be_left_out_of_a_restore(home: Path, backup: Path) -> None:
     in_both(home, "echo kept > /data/f")
-    assert "default/ledger" not in run(home, "restore", backup, "--no-volumes", answer="lab")
+    assert "default/ledger" not in accepting(run, home, "restore", backup, "--no-volumes", answer="lab")
     assert in_both(home, "cat /data/f") == ["kept\n"] * 2
 
 
@@ -155,7 +156,7 @@ def test_a_restore_that_ends_while_unpacking_changes_no_data(
 ) -> None:
     in_both(home, "echo later > /data/f")
     monkeypatch.setattr(restore_steps._MachineRestore, "_require_docker_volume", interrupted)
-    run(home, "restore", backup, "--yes", code=1)
+    accepting(run, home, "restore", backup, "--yes", code=1)
     run(home, "deploy", "lab")
     assert in_both(home, "cat /data/f") == ["later\n"] * 2
 
@@ -165,7 +166,7 @@ def test_a_deployment_finishes_a_restore_that_has_stopped_the_users(
 ) -> None:
     with monkeypatch.context() as patch:
         patch.setattr(restore_steps, "place_volume", interrupted)
-        run(home, "restore", backup, "--yes", code=1)
+        accepting(run, home, "restore", backup, "--yes", code=1)
     assert "`gondolier deploy lab` finishes it" in run(home, "rotate", "lab", "encryption-key", code=4)
     assert "`gondolier deploy lab` finishes it" in run(home, "backup", "lab", home / "half", "--volumes", code=4)
     assert "has the state of" in run(home, "deploy", "lab")
@@ -176,7 +177,7 @@ def test_a_deployment_finishes_a_restore_that_has_stopped_the_users(
 def test_a_docker_host_is_saved_and_restored_by_itself(home: Path, tmp_path: Path) -> None:
     run(home, "backup", "lab/box", tmp_path / "box.backup", "--volumes")
     in_both(home, "echo later > /data/f")
-    run(home, "restore", tmp_path / "box.backup", "--yes")
+    accepting(run, home, "restore", tmp_path / "box.backup", "--yes")
     assert in_both(home, "cat /data/f") == ["later\n", "saved\n"]
 
 
@@ -186,14 +187,16 @@ def test_a_host_that_vanishes_with_unpacked_volumes_loses_them_until_the_next_re
     run(home, "backup", "lab/box", tmp_path / "box.backup", "--volumes")
     with monkeypatch.context() as patch:
         patch.setattr(restore_steps, "place_volume", interrupted)
-        run(home, "restore", tmp_path / "box.backup", "--yes", code=1)
+        accepting(run, home, "restore", tmp_path / "box.backup", "--yes", code=1)
     asyncio.run(Client(home).request("delete", bool, environment="lab", name="box"))
     assert "--accept-loss box/ledger" in run(home, "plan", "lab")
     assert "volume box/ledger starts empty\n" in run(home, "deploy", "lab")
     assert "volume ledger lost its data" in str(status(home))
 
     asyncio.run(Client(home).request("delete", bool, environment="lab", name="box"))
-    assert "box/ledger starts empty, unless the backup has it" in run(home, "restore", tmp_path / "box.backup", "--yes")
+    assert "box/ledger starts empty, unless the backup has it" in accepting(
+        run, home, "restore", tmp_path / "box.backup", "--yes"
+    )
     assert in_both(home, "cat /data/f")[1] == "saved\n"
     assert "lost its data" not in str(status(home))
 
@@ -203,7 +206,7 @@ def test_a_claim_comes_back_after_its_node_has_left(home: Path, backup: Path) ->
     run(home, "action", "lab/alpha", "scale-workers-up")
     run(home, "action", f"lab/alpha/{instance['node']}", "remove-node")
     assert in_both(home, "cat /data/f")[0] == "later\n"
-    run(home, "restore", backup, "--yes")
+    accepting(run, home, "restore", backup, "--yes")
     assert in_both(home, "cat /data/f") == ["saved\n"] * 2
     assert_settled(home)
 
@@ -214,16 +217,16 @@ def test_new_machines_start_nothing_before_they_have_the_data(
     run(home, "destroy", "lab", "--yes")
     with monkeypatch.context() as patch:
         patch.setattr(restore_steps, "unpack_volume", interrupted)
-        assert "claim alpha/default/ledger gets" in run(elsewhere, "restore", backup, answer="lab", code=1)
+        assert "claim alpha/default/ledger gets" in accepting(run, elsewhere, "restore", backup, answer="lab", code=1)
     assert f"run `gondolier restore {backup}` again" in run(elsewhere, "deploy", "lab", code=4)
-    assert "lost: alpha/default/ledger" not in run(elsewhere, "restore", backup, "--yes")
+    assert "lost: alpha/default/ledger" not in accepting(run, elsewhere, "restore", backup, "--yes")
     assert in_both(elsewhere, "cat /data/f") == ["saved\n"] * 2
     assert_settled(elsewhere)
 
 
 def test_containerd_is_not_started_while_the_users_of_volumes_are_looked_for(backup: Path, elsewhere: Path) -> None:
     run(elsewhere, "destroy", "lab", "--yes")
-    lines = run(elsewhere, "restore", backup, "--yes").splitlines()
+    lines = accepting(run, elsewhere, "restore", backup, "--yes").splitlines()
     (placed,) = (line for line in lines if "claim alpha/default/ledger has the data of the backup" in line)
     before = [line for line in lines[: lines.index(placed)] if placed.split()[1] in line.split()]
     assert any("unpacking claim" in line for line in before)

@@ -14,6 +14,7 @@ from core.environment.backups.freshness import last_verified
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.store.store import Store
+from tests.consent import accepting
 from tests.simulator.applications.documents import CLUSTER, application, document, host, pod, port
 from tests.simulator.terminal import on_terminal
 from tests.simulator.volumes.backed_up_data import DATA
@@ -173,7 +174,7 @@ def test_an_empty_home_names_it_before_the_question(shelf: Path, tmp_path: Path)
         shown = on_terminal(empty, *words, answers={"Type the environment's name": "no\n"}, status=4)
         assert STARTS_EMPTY in shown.partition("Type the environment's name")[0]
         assert (empty.json("environments"), [*tmp_path.glob("keys/*")]) == ([], [])
-        assert "starts empty" not in empty.run("restore", str(shelf / "whole"), "--yes")
+        assert "starts empty" not in accepting(empty.run, "restore", str(shelf / "whole"), "--yes")
         assert (empty.in_pod("db", "cat /data/f"), empty.saved()) == ("rows\n", {LEDGER: True})
 
 
@@ -187,5 +188,7 @@ def test_a_docker_hosts_backup_without_volumes_brings_its_containers_back(tmp_pa
     with operated(tmp_path / "first", document(host(application("store", volumes=DATA)))) as first:
         assert "not in the backup: volume box/ledger: in no backup" in first.run("maintain", "lab", "--to", str(shelf))
     with operated(tmp_path / "second") as second:
-        assert "lost: box/ledger: volume ledger starts empty" in second.run("restore", str(*shelf.iterdir()), "--yes")
+        assert "lost: box/ledger: volume ledger starts empty" in accepting(
+            second.run, "restore", str(*shelf.iterdir()), "--yes"
+        )
         assert second.json("status", "lab")["health"] == "well"

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 import pytest
 
 from core.environment.backups.volumes import restore_steps
+from tests.consent import accepting
 from tests.simulator.applications.documents import Part, application, document, host, pod
 from tests.simulator.lab import deployed
 from tests.simulator.scenario import Scenario
@@ -37,12 +38,12 @@ def test_a_roll_back_brings_the_data_with_its_passwords(scenario: Scenario, monk
 
     with monkeypatch.context() as patch:
         patch.setattr(restore_steps, "unpack_volume", interrupted)
-        scenario.run("restore", backup, "--yes", "--roll-back", status=1)
+        accepting(scenario.run, "restore", backup, "--yes", "--roll-back", status=1)
     assert f"run `gondolier restore {backup}` again" in scenario.refused("deploy", "lab")
     awaited = scenario.snapshots()[0]
     scenario.run("maintain", "lab", "--keep", "1")
     assert scenario.snapshots()[:-1] == [awaited]
-    scenario.run("restore", backup, "--yes", "--roll-back")
+    accepting(scenario.run, "restore", backup, "--yes", "--roll-back")
 
     assert scenario.ask("get", "/version")["gitVersion"].startswith("v1.35")
     assert in_both(scenario.home, "cat /data/password") == passwords
@@ -61,7 +62,7 @@ def test_a_draft_that_a_restore_deploys_protects_and_its_missing_host_is_named(
     scenario.run("destroy", "lab", "--yes")
     scenario.apply(json.dumps(json.loads(document(CLUSTER)) | {"protected": True}))
     monkeypatch.setattr("core.environment.restore.stages.prepare_restores", interrupted)
-    assert "volume box/ledger is not restored" in scenario.run(
-        "restore", scenario.home / "lab.backup", "--yes", status=1
+    assert "volume box/ledger is not restored" in accepting(
+        scenario.run, "restore", scenario.home / "lab.backup", "--yes", status=1
     )
     assert "it is protected" in scenario.refused("abandon", "lab", "--yes")

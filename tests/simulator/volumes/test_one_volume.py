@@ -12,6 +12,7 @@ from core.environment.backups.volumes import destination
 from core.kube.client import paths
 from core.kube.client.waiting import wait_until_deleted
 from core.store import sealed
+from tests.consent import accepting
 from tests.simulator.applications.documents import application, pod
 from tests.simulator.lab import Lab
 from tests.simulator.volumes.container_shell import observed
@@ -53,7 +54,7 @@ def write(home: Path, text: str, *places: str, environment: str = "lab") -> None
 def restore(home: Path, *words: str | Path, environment: str = "lab") -> tuple[str, set[str]]:
     """The output of a restore that is confirmed, and all that it has restarted."""
     before = with_lab(home, starts, environment)
-    output = run(home, "restore", home / "lab.backup", "--volume", *words, answer=environment)
+    output = accepting(run, home, "restore", home / "lab.backup", "--volume", *words, answer=environment)
     assert with_lab(home, Lab.plan, environment) == []
     return output, restarted(before, with_lab(home, starts, environment))
 

@@ -11,6 +11,7 @@ from click.testing import CliRunner
 from core.cli.main import main
 from core.store import sealed
 from core.store.store import Store
+from tests.consent import accepting
 from tests.simulator.applications.documents import application, document, host
 from tests.simulator.lab import Lab
 from tests.simulator.volumes.backed_up_data import DATA
@@ -36,5 +37,5 @@ def test_each_host_gets_its_data_back(home: Path, tmp_path: Path, monkeypatch: p
     on_both(home, "echo saved on {} > /data/f")
     run(home, "backup", "lab", tmp_path / "lab.backup", "--volumes")
     on_both(home, "echo later > /data/f")
-    run(home, "restore", tmp_path / "lab.backup", "--yes")
+    accepting(run, home, "restore", tmp_path / "lab.backup", "--yes")
     assert on_both(home, "cat /data/f") == ["saved on blue\n", "saved on red\n"]
