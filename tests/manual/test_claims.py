@@ -9,11 +9,10 @@ import click
 import pytest
 from click.testing import CliRunner
 
-from core.api.health import BACKUPS_ON_SCHEDULE, SELF_EXPLAINING
+from core.api.health import BACKUP_VERIFIED, BACKUPS_ON_SCHEDULE, SELF_EXPLAINING
 from core.api.status import PODS_CONNECTED
 from core.cli.main import main
 from core.cluster.health import host_certificates
-from core.environment.backups import freshness
 from core.environment.backups.rehearsals import condition as rehearsal_condition
 from core.environment.backups.scheduled import small_part
 from core.environment.kinds import addon_conditions
@@ -36,7 +35,7 @@ def options_with_choices(command: click.Command) -> Iterator[tuple[str, click.Ch
 
 
 def test_the_help_and_the_manual_name_the_conditions_that_a_successful_deployment_may_leave_false() -> None:
-    conditions = {host_certificates.TYPE, addon_conditions.TYPE, freshness.TYPE, "VersionsMatch"}
+    conditions = {host_certificates.TYPE, addon_conditions.TYPE, BACKUP_VERIFIED, "VersionsMatch"}
     conditions |= {*SELF_EXPLAINING, PODS_CONNECTED, BACKUPS_ON_SCHEDULE, rehearsal_condition.TYPE, small_part.TYPE}
     help_text = CliRunner().invoke(main, ["deploy", "--help"]).output
     for text in (help_text, section("docs/reference/cli.md", "Exit codes")):

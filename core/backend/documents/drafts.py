@@ -75,7 +75,7 @@ class Documents:
         else:
             result = f"draft saved; `gondolier plan {environment.name}` shows what it changes"
         warnings = find_warnings(expand(environment, library().entries)) + kept_image_warnings(self.store, environment)
-        warnings += settings_warnings(environment) + empty_list_warnings(environment)
+        warnings += [*settings_warnings(environment), *empty_list_warnings(environment)]
         return "\n".join([f"{environment.name}: {result}", *(f"warning: {warning}" for warning in warnings)])
 
     async def drafts(self, environment: str) -> list[SavedDraft]:

@@ -20,6 +20,7 @@ from core.environment.backups.coverage import record_contents
 from core.environment.backups.exemptions import refuse_lacking
 from core.environment.backups.exporting import describe_file, export_to
 from core.environment.backups.freshness import record_failed, record_verified
+from core.environment.backups.known_data import present_data
 from core.environment.backups.listing import ONLY_KEYS, ListedBackup
 from core.environment.backups.opening import find_export, unlock_export
 from core.environment.backups.scheduled.folder import with_login
@@ -98,6 +99,9 @@ class Transfer:
                 await context.observe()
                 refuse_foreign_machines(context)
                 name = await request_backup(context, component, report)
+                saved = (each for each in (*context.clusters, *context.hosts) if component in ("", each))
+                listings = await asyncio.gather(*(present_data(context, each) for each in saved))
+                refuse_lacking(context.declared, (each for data, _ in listings for each in data), name)
             entry.text = f"the machines have written {name}"
         return name
 

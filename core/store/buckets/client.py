@@ -75,8 +75,8 @@ def demanded_region(bucket: str, prefix: str, login: StoreLogin) -> str:
     """
 
     def stop_at_rejection(response: Any, **_: object) -> None:
-        answer, parsed = response or (None, {})
-        if answer is not None and answer.status_code in (301, 400):
+        if response and response[0].status_code in (301, 400):
+            answer, parsed = response
             region = answer.headers.get("x-amz-bucket-region") or parsed.get("Error", {}).get("Region")
             if region and region != (login.region or _FALLBACK):
                 raise _OtherRegion(region)

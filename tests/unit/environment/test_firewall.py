@@ -4,23 +4,20 @@ from __future__ import annotations
 
 import json
 from pathlib import Path
-from unittest.mock import Mock
+from typing import Any
 
 import pytest
 
 from core.cluster.firewall.listeners import parse_listeners
-from core.cluster.firewall.rules import OpenPorts
+from core.cluster.firewall.rules import DECLARED, OpenPorts
 from core.cluster.openings import opened_by
-from core.engine.step import component_step
 from core.environment.firewall import advice
 from core.model.audience import audience_of
 from core.model.document import dump, parse
 from core.model.environment import Environment
-from core.model.phases import Phase
 from core.model.problem import DocumentError
 from core.model.schema.duties import Firewall
 from tests.firewall.documents import PROVIDER, rules_of
-from tests.unit.cluster.conftest import control_plane
 
 OFFICE = "203.0.113.0/24"
 
@@ -63,9 +60,13 @@ def test_what_could_mean_something_else_is_refused(firewall: object, message: st
         document(firewall=firewall)
 
 
-def test_only_the_field_makes_a_firewall_also_when_the_document_is_written_again() -> None:
-    assert parse(dump(document(firewall={}))).firewall == Firewall()
-    assert parse(dump(document())).firewall is None
+@pytest.mark.parametrize("fields", [{}, {"firewall": {}}, {"firewall": None}, {"firewall": True}])
+def test_an_inventory_has_the_firewall(fields: dict[str, Any]) -> None:
+    assert document(**fields).firewall == parse(dump(document(**fields))).firewall == Firewall()
+
+
+def test_false_switches_it_off_also_when_the_document_is_written_again() -> None:
+    assert parse(dump(document(firewall=False))).firewall is None
 
 
 def test_a_cluster_of_others_has_no_machines_for_it() -> None:
@@ -76,31 +77,12 @@ def test_a_cluster_of_others_has_no_machines_for_it() -> None:
 def test_the_plan_names_what_else_listens_until_it_is_closed(tmp_path: Path) -> None:
     listeners = parse_listeners(SOCKETS)
     assert (listeners.client, listeners.ssh_port) == ("fe80::9", 2222)
-    rules, ports = rules_of(tmp_path, {}, ssh_port=2222, network="flannel"), advice.listening(listeners, is_node=True)
-
-    def closed(before: list[OpenPorts] | None) -> str:
-        return "".join(advice.closed(control_plane(), ports, before, rules))
-
-    assert "closes on kube-1: 9100/TCP (node_exporter), 2049/UDP (the kernel) –" in closed(None)
-    assert "closes on kube-1: 9100/TCP (node_exporter) –" in closed([OpenPorts("", "tcp", 9000, 9200, ())])
-    assert closed(rules.open_ports) == ""
-
-
-@pytest.mark.parametrize(
-    ("address", "fields", "warns"),
-    [
-        ("203.0.113.7", {}, True),
-        ("vm.example.org", {}, True),
-        ("10.0.0.7", {}, False),
-        ("203.0.113.7", {"firewall": {}}, False),
-    ],
-)
-async def test_a_public_address_without_a_firewall_is_warned_of(
-    address: str, fields: dict[str, object], warns: bool
-) -> None:
-    context = Mock(environment=document(address, **fields), facts={})
-    [step] = advice.with_missing_firewall_warning(context, [component_step("a", Phase.CREATE, "", Mock(), Mock())])
-    assert (f"everybody who reaches {address} " in "".join(await step.advice() if step.advice else ())) == warns
+    rules = rules_of(tmp_path, {}, ssh_port=2222, network="flannel")
+    ports, exporter = advice.of_other_programs(listeners, is_node=True), {("tcp", 9100): "node_exporter"}
+    assert advice.closed(ports, None, rules) == exporter | {("udp", 2049): "the kernel"}
+    assert advice.closed(ports, [OpenPorts(DECLARED, "tcp", 9000, 9200, ())], rules) == exporter
+    assert advice.closed(ports, [OpenPorts("web/site", "tcp", 9100, 9100, ())], rules) == {}
+    assert advice.closed(ports, rules.open_ports, rules) == {}
 
 
 @pytest.mark.parametrize(

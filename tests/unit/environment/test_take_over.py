@@ -3,25 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from types import SimpleNamespace
-from typing import Any, cast
+from typing import Any
 
 import pytest
 
 from core.api.home.ownership import AlreadyOwned
 from core.cli.environments import take_over as taking
 from core.cli.environments.take_over import deploy_asking
+from core.engine.consent import Consent
 
 
-class Foreground:
+async def deploy(taken: Collection[str], consent: Consent) -> Any:
     """Deploys once both machines were named."""
-
-    async def deploy(
-        self, environment: str, out: object, taken: Collection[str], *choices: object, planned: object = None
-    ) -> str:
-        if {"one", "two"} <= {*taken}:
-            return "deployed"
-        raise AlreadyOwned({name: "somebody" for name in ("one", "two") if name not in taken})
+    if {"one", "two"} <= {*taken}:
+        return "deployed"
+    raise AlreadyOwned({name: "somebody" for name in ("one", "two") if name not in taken})
 
 
 async def deployed(monkeypatch: pytest.MonkeyPatch, typed: str | None, *taken: str) -> object:
@@ -32,7 +28,7 @@ async def deployed(monkeypatch: pytest.MonkeyPatch, typed: str | None, *taken: s
 
     monkeypatch.setattr(taking, "at_terminal", lambda: typed is not None)
     monkeypatch.setattr(taking, "ask", ask)
-    return await deploy_asking(cast("Any", SimpleNamespace(foreground=Foreground())), "site", taken, cast("Any", None))
+    return await deploy_asking(taken, (), deploy)
 
 
 @pytest.mark.parametrize(("typed", "taken"), [("one two", ()), ("two, one", ()), ("two", ("one",))])

@@ -107,21 +107,23 @@ def test_what_is_public_by_default_has_a_login_or_is_a_web_page(name: str) -> No
         assert {port.scope for port in application.ports} == {Scope.INTERNAL}
 
 
-@pytest.mark.parametrize("name", ENTRIES)
-def test_a_database_that_is_public_by_default_is_written_as_internal(name: str) -> None:
-    entry = library().entries[name]
-    assert entry.presets == ({"scope": "internal"} if name in DATABASES else {})
+def public_ports(name: str, **parameters: str) -> set[int]:
+    needed = dict.fromkeys(library().entries[name].required_entries, "other")
+    application = Application(name="a", catalogue=name, parameters={**needed, **parameters})
+    return {
+        port.port for port in expand_application(application, library().entries, "a").ports if port.scope >= Scope.CLOUD
+    }
 
 
-@pytest.mark.parametrize(
-    ("fields", "is_warned"),
-    [("", True), ("parameters: {scope: public}", False), ("ports: [{port: 5432, scope: public}]", False)],
-)
-def test_only_a_database_that_says_nothing_gets_a_warning(fields: str, is_warned: bool) -> None:
-    box = f"{{kind: DockerStandaloneHost, name: box, applications: [{{name: db, catalogue: postgresql, {fields}}}]}}"
-    declared = parse(f"environment: lab\nprovider: {{kind: nspawn}}\ncomponents: [{box}]")
-    assert expand_applications(declared).hosts()[0].applications[0].ports[0].scope is Scope.PUBLIC
-    assert bool(catalogue.public_database_warnings(declared)) == is_warned
+@pytest.mark.parametrize("name", [*sorted(DATABASES), "tomcat"])
+def test_a_database_or_a_manager_is_public_only_if_the_document_says_so(name: str) -> None:
+    assert not public_ports(name)
+    assert public_ports(name, scope="public")
+
+
+@pytest.mark.parametrize(("name", "port"), [("jboss", 9990), ("glassfish", 4848)])
+def test_an_administration_port_has_a_scope_of_its_own(name: str, port: int) -> None:
+    assert public_ports(name, administration="public") - public_ports(name, scope="public") == {port}
 
 
 def _with_crate(parameters: str, extra: str = "") -> Environment:

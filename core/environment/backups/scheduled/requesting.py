@@ -9,8 +9,6 @@ from datetime import UTC, datetime
 from core.cluster.agent.gondolier_backup.settings import REQUEST
 from core.cluster.agent.gondolier_backup.status import Status
 from core.engine.step import Report
-from core.environment.backups.exemptions import refuse_lacking
-from core.environment.backups.known_data import present_data
 from core.environment.backups.scheduled.machine_status import read_status, read_statuses
 from core.environment.backups.scheduled.repositories import backups_of
 from core.environment.backups.scheduled.savers import savers
@@ -30,7 +28,7 @@ async def request_backup(context: EnvironmentContext, component: str, report: Re
 
     Raises:
         Refusal: no machine is able to.
-        Trouble: a machine has failed; the others have finished. Or the backup lacks data.
+        Trouble: a machine has failed; the others have finished.
     """
     statuses, names = await read_statuses(context), _machines(context, component)
     failures = {name: "it does not answer" for name in names if name not in statuses}
@@ -43,12 +41,7 @@ async def request_backup(context: EnvironmentContext, component: str, report: Re
     outcomes = await asyncio.gather(*(_failure_of(context, name, moment, report) for name in able))
     if failures := failures | {name: failure for name, failure in zip(able, outcomes, strict=True) if failure}:
         raise Trouble(f"the backup lacks the present data of {_describe(failures)}", where=context.name)
-    name = f"{backups_of(context.declared).bucket}/{context.name}-{datetime.fromtimestamp(moment, UTC):%Y%m%dT%H%M%SZ}"
-    components = [each for each in (*context.clusters, *context.hosts) if component in ("", each)]
-    refuse_lacking(
-        context.declared, [each for own in components for each in (await present_data(context, own))[0]], name
-    )
-    return name
+    return f"{backups_of(context.declared).bucket}/{context.name}-{datetime.fromtimestamp(moment, UTC):%Y%m%dT%H%M%SZ}"
 
 
 def _machines(context: EnvironmentContext, component: str) -> list[str]:
