@@ -9,6 +9,7 @@ import shutil
 import tempfile
 import zlib
 from collections.abc import Collection, Iterator
+from functools import partial
 from pathlib import Path
 
 from core.api.local.images.builders import Output
@@ -77,7 +78,8 @@ def _resolved(path: str, file: Path | None) -> Path:
 async def _attachment(named: NamedPath, file: Path | None, build: Output | None) -> Attachment:
     try:
         if named.source:
-            return await read_image(named.source, lambda path: _resolved(path, file), build) if build else UNBUILT
+            resolve = partial(_resolved, file=file)
+            return await read_image(named.source, resolve, build, named.platform) if build else UNBUILT
         reader = _Reader(_resolved(named.path, file), file)
         read = {"manifests": reader.manifests, "chart": reader.chart}.get(named.role, reader.file)
         return Attachment(tuple((_as_text(name), content) for name, content in await read()))

@@ -51,12 +51,14 @@ class Composition:
     def can_have_domain(self) -> bool:
         return any(web_ports(self.project)) or bool(self.interview.request.web)
 
-    async def convert(self, environment: str, domain: str) -> tuple[Conversion, Path]:
+    async def convert(self, environment: str, domain: str, platform: str = "") -> tuple[Conversion, Path]:
         """The conversion, and a folder for its secrets in which none would replace another."""
         request, base = self.interview.request, settings_file().absolute().parent / "secrets"
         web = await self._web_port() if domain and not self.front else None
         folder = str(absolute(request.folder))
-        target = Target(environment, folder, str(base), request.docker, domain, web, read_settings().host_paths)
+        target = Target(
+            environment, folder, str(base), request.docker, domain, web, read_settings().host_paths, platform
+        )
         project = await self._decided((await asyncio.to_thread(convert, self.project, target, {CLUSTER})).undecided)
         secrets = (await asyncio.to_thread(convert, project, target, {CLUSTER})).secrets
         places = (base / (f"{environment}.{number}" if number > 1 else environment) for number in count(1))

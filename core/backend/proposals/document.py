@@ -61,7 +61,7 @@ class Site:
     `routes` are the networks that the machines reach, and `roles` theirs, if they have any.
     `public` are the addresses that users connect to, if they are known; `busy` has the web ports that are already in
     use on the machines. `network` is the pod network, if they cannot run the default one.
-    `ipv6` are the addresses for AAAA records.
+    `ipv6` are the addresses for AAAA records. `platform` is that of images, if all machines have the same.
     """
 
     provider: Data
@@ -74,6 +74,7 @@ class Site:
     roles: tuple[str, ...] = ()
     encryption: Encryption = field(default_factory=Encryption)
     ipv6: tuple[str, ...] = ()
+    platform: str = ""
 
     @property
     def layout(self) -> Layout:

@@ -25,6 +25,7 @@ from core.backend.proposals.survey import SCRIPT, Survey, parse_survey
 from core.backend.proposals.wishes import Wishes
 from core.environment.checks.machines import Admission
 from core.kube.client.embedded_kubeconfig import API_PORT
+from core.machines.artifacts.table import ARCHITECTURES
 from core.machines.facts import gather_host
 from core.machines.observed import HostFacts
 from core.machines.ssh.errors import ForwardingForbidden
@@ -299,12 +300,14 @@ def _site(
     web_ports = ("80/tcp",) if request.docker else ("80/tcp", "443/tcp")
     network = "flannel" if any(too_old_for_calico(machine.facts) for machine in machines.values()) else ""
     pod_cidr = _default_pod_cidr(request.settings.get("network", network))
+    architectures = {ARCHITECTURES.get(machine.facts.arch) for machine in machines.values()}
     return Site(
         {"kind": "inventory", "machines": list(_entries(machines, addresses, {} if are_alike else roles, encryption))},
         len(machines),
         ranges=free_ranges(
             list(_networks(machines.values())), request.settings, docker=request.docker, pod_cidr=pod_cidr
         ),
+        platform=f"linux/{architectures.pop()}" if len(architectures) == 1 else "",
         network=network,
         encryption=encryption,
         public=tuple(machines[name].ssh_address or machines[name].addresses[0] for name in public if addresses),

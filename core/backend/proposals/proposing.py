@@ -60,7 +60,9 @@ async def propose(interview: Interview, documents: DocumentsApi) -> str:
 
 async def _finish(interview: Interview, request: ProposalRequest, site: Site, composition: Composition | None) -> str:
     """The document for a request with all answers; files of secrets are written only for a valid one."""
-    converted = await composition.convert(request.environment, request.domain or "") if composition else None
+    converted = (
+        await composition.convert(request.environment, request.domain or "", site.platform) if composition else None
+    )
     text = document_text(request, site, converted[0] if converted else None)
     if (backups := parse(text, "proposal").backups) and (region := await found_region(interview, backups)):
         request = replace(request, settings={**request.settings, "backups.region": region})

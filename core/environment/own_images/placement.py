@@ -68,7 +68,7 @@ def refuse_architecture(image: OwnImage, machine: str, arch: str) -> None:
     """Raises `Refusal` unless the image runs on a machine for which `uname -m` says `arch`."""
     if (wanted := ARCHITECTURES.get(arch, arch)) != image.config.architecture:
         what = f"it has {wanted}, and the image {image.name} is for {image.config.architecture}"
-        fix = f"set `platform: linux/{wanted}` in `build`, load an image for it, or give the pod a `pool` that fits"
+        fix = f"set `platform: linux/{wanted}` in `build` or beside `load`, or give the pod a `pool` that fits"
         raise Refusal(what, where=machine, fix=fix)
 
 

@@ -41,7 +41,7 @@ def _with_own_images(component: Component, digests: Mapping[str, str]) -> Compon
         if (source := source_of(application)) is None:
             return application
         image = own_name(component.name, application.name, digests[key_of(source)])
-        return _changed(application, {"image": image, "build": None, "load": None})
+        return _changed(application, {"image": image, "build": None, "load": None, "platform": None})
 
     if not isinstance(component, KubernetesPod | DockerStandaloneHost):
         return component

@@ -23,6 +23,7 @@ class NamedPath:
     path: str
     role: Role
     source: Source | None = None
+    platform: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,7 +54,9 @@ def named_paths(declaration: Declaration) -> Iterator[NamedPath]:
                     yield NamedPath(("components", index, *place, "files", position, "source"), file.source, "file")
     for field, _, application in declaration.applications():
         if source := source_of(application):
-            yield NamedPath((*field, "build" if application.build else "load"), key_of(source), "image", source)
+            platform = application.platform if isinstance(source, str) else source.platform
+            place = (*field, "build" if application.build else "load")
+            yield NamedPath(place, key_of(source), "image", source, platform)
         for path, described in application.described_files.items():
             if described.source:
                 yield NamedPath((*field, "files", path, "source"), described.source, "file")

@@ -15,6 +15,8 @@ def own_image_contradictions(declaration: Declaration) -> Iterator[Contradiction
     """Find applications with two sources of their image, and own images that could not reach their pods."""
     for path, component, application in declaration.applications():
         fields = [name for name in ("image", "build", "load") if getattr(application, name)]
+        if application.platform and not application.load:
+            yield Contradiction((*path, "platform"), application.platform, "one only with `load`; `build` has its own")
         if fields[1:]:
             about = tuple((*path, name) for name in fields[:-1])
             yield Contradiction((*path, fields[-1]), " and ".join(fields), "only one of image, build and load", about)

@@ -68,7 +68,7 @@ def _build(service: Service, build: Data, project: Project, target: Target) -> D
     file = posixpath.relpath(file, context) if file.startswith("/") else posixpath.normpath(file)
     fields = {"dockerfile": "" if file == "Dockerfile" else file, "target": build.pop("target", "")}
     fields |= {"args": _arguments(service, build.pop("args", {}))}
-    fields |= {"platform": service.take("platform")} if service.spec.get("platform") in _PLATFORMS else {}
+    fields |= {"platform": service.take("platform") if service.spec.get("platform") in _PLATFORMS else target.platform}
     for key in sorted(build):
         service.note("changed" if key in _ONLY_FOR_SPEED else "left out", f"`build.{key}` has no counterpart")
     stated = {name: value for name, value in fields.items() if value}

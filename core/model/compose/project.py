@@ -98,6 +98,7 @@ class Target:
     """Where the applications will run, and where the document and its secrets will be.
 
     `web` is the service and port that get the `domain`. `host_paths` are those that the settings allow.
+    `platform` is that of the machines, if it is known.
     """
 
     environment: str
@@ -107,6 +108,7 @@ class Target:
     domain: str = ""
     web: tuple[str, int] | None = None
     host_paths: tuple[str, ...] = ()
+    platform: str = ""
 
     def relative(self, path: str) -> str:
         """A path as the document has it: from its own folder, unless they only share the root."""

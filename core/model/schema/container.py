@@ -11,7 +11,7 @@ from core.model.base import Boolean, Declared, Integer, NonEmpty, invalid_value
 from core.model.schema.container_port import ApplicationPort, PortNumber
 from core.model.schema.container_settings import DEFAULT_MODE, Capabilities, ClaimOwner, ContainerFile, FileValue, User
 from core.model.schema.env_values import EnvValue
-from core.model.schema.image_reference import LOADABLE, Build, ImageReference, Loadable
+from core.model.schema.image_reference import LOADABLE, Build, ImageReference, Loadable, Platform
 from core.model.schema.secret import SecretReference
 from core.model.schema.strings import CRON, Content, Cron, DnsLabel, DnsName, EnvName, MachinePath, MountPath
 
@@ -207,6 +207,7 @@ class Application(Declared):
         exclude_if=lambda build: build is None,
     )
     load: Loadable | None = Field(None, description=LOADABLE, exclude_if=lambda load: load is None)
+    platform: Platform | None = Field(None, description="linux/amd64 or linux/arm64", exclude_if=_is_none)
     catalogue: DnsLabel | None = Field(None, description="the id of an entry of the catalogue")
     parameters: dict[DnsLabel, ParameterValue] = Field(
         default_factory=dict, description="a mapping of the entry's parameters to their values"

@@ -56,6 +56,9 @@ def _folder(text: str) -> str:
 _Context = Annotated[DocumentPath, AfterValidator(_folder)]
 
 
+Platform = Literal["linux/amd64", "linux/arm64"]
+
+
 class ImageBuild(Declared):
     """How the user's Docker, Podman or Buildah builds an image from the folder `context`."""
 
@@ -63,7 +66,7 @@ class ImageBuild(Declared):
     dockerfile: DocumentPath | None = Field(None, description="a file, relative to `context`")
     target: str | None = Field(None, pattern=r"^[A-Za-z][\w.-]{0,127}$", description="the name of a stage")
     args: dict[EnvName, Content] = Field(default_factory=dict, description="a mapping of build argument to text")
-    platform: Literal["linux/amd64", "linux/arm64"] | None = Field(None, description="linux/amd64 or linux/arm64")
+    platform: Platform | None = Field(None, description="linux/amd64 or linux/arm64")
 
 
 Build = Annotated[

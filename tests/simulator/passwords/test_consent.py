@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from core.simulator.kubernetes.kubelet.databases import ACCOUNTS
-from tests.simulator.passwords.shop import FIRST, MARIADB, MONGO, POSTGRES, SECOND, THIRD, Engine, Shop, deployed
 from tests.consent import accepting
+from tests.simulator.passwords.shop import FIRST, MARIADB, MONGO, POSTGRES, SECOND, THIRD, Engine, Shop, deployed
 from tests.simulator.volumes.one_volume import run
 
 pytestmark = pytest.mark.timeout(400)

@@ -9,7 +9,7 @@ from __future__ import annotations
 import gzip
 import shutil
 import zlib
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -39,6 +39,7 @@ class _Saved(msgspec.Struct, frozen=True, rename="pascal"):
 
 class _Platform(msgspec.Struct, frozen=True):
     os: str = ""
+    architecture: str = ""
 
 
 class _Descriptor(msgspec.Struct, frozen=True):
@@ -58,11 +59,12 @@ class _Manifest(msgspec.Struct, frozen=True):
     layers: tuple[_Descriptor, ...] = ()
 
 
-def read_archive(file: Path, layers: Layers, scratch: Path) -> bytes:
-    """Add the layers that are not there yet, and return the image's configuration."""
+def read_archive(file: Path, layers: Layers, scratch: Path, architecture: str) -> bytes:
+    """Add the layers that are not there yet, and return the configuration of the image, or of this architecture's."""
     try:
         with tarfile.open(_uncompressed(file, scratch), "r:") as opened:
-            return _Archive(opened, {member.name.removeprefix("./"): member for member in opened}).read_into(layers)
+            archive = _Archive(opened, {member.name.removeprefix("./"): member for member in opened})
+            return archive.read_into(layers, architecture)
     except (tarfile.TarError, gzip.BadGzipFile, EOFError, zlib.error, msgspec.DecodeError, RecursionError) as error:
         raise Refusal(f"which is not an image's archive: {error}", fix=_ALLOWED) from None
 
@@ -82,8 +84,8 @@ class _Archive:
     opened: tarfile.TarFile
     members: dict[str, tarfile.TarInfo]
 
-    def read_into(self, layers: Layers) -> bytes:
-        image = self._only_image()
+    def read_into(self, layers: Layers, architecture: str) -> bytes:
+        image = self._only_image(architecture)
         text = self._small(image.config)
         ids = parse_config(text).layers
         if len(ids) != len(image.layers):
@@ -100,16 +102,23 @@ class _Archive:
         except Refusal as refusal:
             raise Refusal(f"in which {refusal.what}", fix=refusal.fix) from None
 
-    def _only_image(self) -> _Saved:
-        images = list({image.config: image for image in self._images()}.values())
+    def _only_image(self, architecture: str) -> _Saved:
+        images = self._images()
+        if len(images) > 1:
+            images = [each for each in images if self._decoded(each.config, _Platform).architecture == architecture]
         if len(images) != 1:
-            raise Refusal(f"which has {len(images) or 'no'} images", fix=f"{_ALLOWED}, for one architecture")
+            raise Refusal(f"which has {len(images) or 'no'} images for {architecture}", fix=_ALLOWED)
         return images[0]
 
-    def _images(self) -> Sequence[_Saved]:
-        if "manifest.json" in self.members:
-            return self._decoded("manifest.json", tuple[_Saved, ...])
-        return list(self._listed("index.json", _MAX_NESTING)) if "index.json" in self.members else ()
+    def _images(self) -> list[_Saved]:
+        """With containerd's store, manifest.json has only the platform of the computer that saved the image.
+
+        The index has all (containerd, core/images/archive/exporter.go).
+        """
+        indexed = self._listed("index.json", _MAX_NESTING) if "index.json" in self.members else ()
+        saved = self._decoded("manifest.json", tuple[_Saved, ...]) if "manifest.json" in self.members else ()
+        whole = (image for image in indexed if {image.config, *image.layers} <= self.members.keys() or not saved)
+        return list({image.config: image for image in (*whole, *saved)}.values())
 
     def _listed(self, member: str, depth: int) -> Iterator[_Saved]:
         """An index may name platforms that were not saved, and attestations, whose system is "unknown"."""

@@ -27,39 +27,44 @@ UNBUILT = Attachment(
 """Stands for an image while a document is only checked."""
 
 
-async def read_image(source: Source, resolve: Callable[[str], Path], output: Output) -> Attachment:
-    """Build or load an image; `resolve` finds a path of the document.
+async def read_image(
+    source: Source, resolve: Callable[[str], Path], output: Output, platform: str | None = None
+) -> Attachment:
+    """Build or load an image; `resolve` finds a path of the document. Of several platforms, it takes this one.
 
     Raises:
         Trouble: with the two halves of the document's problem. OSError: a file cannot be read.
     """
     waiting = Layers(private_directory(home_directory() / "read-images"))
+    architecture = (platform or "linux/amd64").removeprefix("linux/")
     if not isinstance(source, str):
         builder = builders()[0]
-        config = await _exported(builder, await builder.build(source, resolve(source.context), output), waiting)
+        config = await _exported(
+            builder, await builder.build(source, resolve(source.context), output), waiting, architecture
+        )
     elif is_archive(source):
-        config = await _unpacked(resolve(source), waiting)
+        config = await _unpacked(resolve(source), waiting, architecture)
     else:
-        config = await _exported(*await locate(source), waiting)
+        config = await _exported(*await locate(source), waiting, architecture)
     await asyncio.to_thread(_prune, waiting)
     return Attachment((("", config),), layers=waiting.directory)
 
 
-async def _unpacked(archive: Path, waiting: Layers) -> bytes:
+async def _unpacked(archive: Path, waiting: Layers, architecture: str) -> bytes:
     if archive.exists() and not archive.is_file():
         raise Refusal("which is not a regular file", fix="an archive, as `docker save` writes it")
     with scratch_directory(waiting.directory) as scratch:
-        return await asyncio.to_thread(read_archive, archive, waiting, scratch)
+        return await asyncio.to_thread(read_archive, archive, waiting, scratch, architecture)
 
 
-async def _exported(builder: Builder, identity: str, waiting: Layers) -> bytes:
+async def _exported(builder: Builder, identity: str, waiting: Layers, architecture: str) -> bytes:
     """An image that was read before is not exported again, which would take seconds."""
-    record = waiting.directory / f"{builder.program}-{identity}.json"
+    record = waiting.directory / f"{builder.program}-{identity}-{architecture}.json"
     config = read_private(record)
     if config is None or not _has_layers(waiting, config):
         with scratch_directory(waiting.directory) as scratch:
             await builder.save(identity, scratch / "image.tar")
-            config = await asyncio.to_thread(read_archive, scratch / "image.tar", waiting, scratch)
+            config = await asyncio.to_thread(read_archive, scratch / "image.tar", waiting, scratch, architecture)
         write_private(record, config)
     record.touch()
     return config
