@@ -17,6 +17,7 @@ from core.server.settings import Webhook, read_own_secret
 from core.support.chat_formats import request_for
 from core.support.errors import Refusal, Transient, Trouble
 from core.support.proxies import with_netrc, with_proxy
+from core.support.trust import client_tls
 
 _TIMEOUT, _MAX_PAUSE = 10, 300
 
@@ -105,6 +106,6 @@ async def _post(webhook: Webhook, number: int, event: str) -> int:
         aiohttp.ClientSession(
             timeout=aiohttp.ClientTimeout(total=_TIMEOUT), middlewares=(with_proxy, with_netrc)
         ) as session,
-        session.post(webhook.url, data=body, headers=headers, allow_redirects=False) as response,
+        session.post(webhook.url, data=body, headers=headers, allow_redirects=False, ssl=client_tls()) as response,
     ):
         return response.status

@@ -232,7 +232,10 @@ def _tls_context(*, verify: bool) -> ssl.SSLContext:
     import ssl
 
     if verify:
-        return ssl.create_default_context()
+        # Only the operator's computer verifies; machines run this file without the rest of the package.
+        from core.support.trust import client_tls
+
+        return client_tls()
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     return context

@@ -13,6 +13,7 @@ from core.kube.client.kubeconfig import ClientSettings, Kubeconfig, client_setti
 from core.kube.client.lazy_imports import ensure_aiohttp
 from core.support.lazy_dataclasses import dataclass
 from core.support.loopback import LOOPBACK
+from core.support.trust import client_tls
 
 if TYPE_CHECKING:
     from aiohttp import (
@@ -99,7 +100,7 @@ def _fixed_headers(settings: ClientSettings) -> Mapping[str, str]:
 
 
 def _tls_context(settings: ClientSettings, *, strict: bool) -> ssl.SSLContext:
-    tls = ssl.create_default_context(cafile=settings.authority_file)
+    tls = client_tls(cafile=settings.authority_file)
     if settings.certificate_file:
         # Without a password, OpenSSL would ask on the terminal for that of an encrypted key, which kubectl refuses.
         tls.load_cert_chain(settings.certificate_file, settings.key_file, password="")

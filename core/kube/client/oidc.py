@@ -22,6 +22,7 @@ from core.kube.client.credentials import Clock, ClusterLogin, Credential
 from core.kube.client.kubeconfig_writing import one_refresh_at_a_time, read_provider, save_tokens, wait_until_writable
 from core.support.errors import Trouble, Unreachable
 from core.support.proxies import Proxies, through_proxy
+from core.support.trust import client_tls
 
 Settings = Mapping[str, str]
 
@@ -187,7 +188,7 @@ def _decode(body: str) -> dict[str, Any]:
 
 def _tls_context(settings: Settings, directory: Path) -> ssl.SSLContext:
     try:
-        tls = ssl.create_default_context(cadata=_authority(settings, directory).decode("ascii", "ignore") or None)
+        tls = client_tls(cadata=_authority(settings, directory).decode("ascii", "ignore") or None)
     except (OSError, ValueError) as error:
         raise Trouble(f"`idp-certificate-authority` cannot be used: {error}", fix="correct the kubeconfig") from None
     tls.verify_flags &= ~ssl.VERIFY_X509_STRICT

@@ -13,6 +13,7 @@ from core.engine.metering import Meter
 from core.machines.artifacts.tokens import with_token
 from core.support.errors import Transient, Trouble
 from core.support.proxies import with_netrc, with_proxy
+from core.support.trust import client_tls
 
 if TYPE_CHECKING:
     from aiohttp import ClientResponse, ClientSession
@@ -109,13 +110,14 @@ class Downloads:
         return ""
 
     def _http(self) -> ClientSession:
-        from aiohttp import ClientSession, ClientTimeout
+        from aiohttp import ClientSession, ClientTimeout, TCPConnector
 
         if self._session is None:
             # There is no total limit: a slow connection is acceptable, a silent one is not.
             timeout = ClientTimeout(total=None, sock_connect=10, sock_read=30)
             headers = {"Accept-Encoding": "identity"}
             self._session = ClientSession(
+                connector=TCPConnector(ssl=client_tls()),
                 timeout=timeout,
                 headers=headers,
                 auto_decompress=False,

@@ -10,6 +10,7 @@ from pathlib import Path
 from core.store.home import LOGIN
 from core.store.keys import read_private, write_private
 from core.support.errors import Refusal, Trouble
+from core.support.trust import client_tls
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,7 +22,7 @@ class Server:
     name: str = ""
 
     def tls(self) -> ssl.SSLContext:
-        context = ssl.create_default_context(cadata=self.authority or None)
+        context = client_tls(cadata=self.authority)
         # A pinned certificate is its own anchor, which Python 3.13 would reject for lack of an authority's extensions.
         context.verify_flags &= ~ssl.VERIFY_X509_STRICT
         return context

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import ssl
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass
@@ -20,6 +19,7 @@ from core.server.settings import Oidc, read_own_secret
 from core.store.home import expand_path
 from core.support.errors import Refusal, Unreachable
 from core.support.proxies import with_netrc, with_proxy
+from core.support.trust import client_tls
 
 _TIMEOUT = 10
 
@@ -108,7 +108,7 @@ class Provider:
         """Send a request; returns the HTTP status and the JSON object in the response, if it has one."""
         try:
             authority = self.authority and expand_path(self.authority)
-            tls = await asyncio.to_thread(ssl.create_default_context, cafile=authority)
+            tls = await asyncio.to_thread(client_tls, cafile=authority)
             async with _session() as session, session.request(method, url, ssl=tls, **options) as response:
                 return response.status, _object(await response.read())
         except (aiohttp.ClientError, OSError, ValueError) as error:
