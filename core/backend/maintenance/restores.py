@@ -17,6 +17,7 @@ from core.backend.maintenance.restore_draft import save_draft, stored_paths
 from core.backend.maintenance.restore_site import Site, open_site, present_document
 from core.backend.maintenance.volume_restores import VolumeRestores, extract, narrowed
 from core.backend.records import Records
+from core.backend.runs.consent import losses_in
 from core.backend.runs.foreground import ForegroundRuns
 from core.cluster.etcd.quorum_recovery import lost_voters, refuse_recovery
 from core.cluster.etcd.restore_request import cancel_restore, request_restore
@@ -52,6 +53,7 @@ from core.environment.backups.volumes.restore_request import (
     volume_notes,
 )
 from core.environment.context import EnvironmentContext
+from core.environment.firewall.steps import firewall_steps
 from core.environment.machine_ownership import reclaim_machines
 from core.environment.plan.preflight import preflight
 from core.environment.restore.checks import (
@@ -197,9 +199,10 @@ class Restores:
                 notes = [*site.notes, *_notes(context, source, targets, roll_back=roll_back)]
                 warnings = [*_loss_warnings(consent), *notes]
                 if roll_back:
-                    return await self._roll_back(site, source, targets, printer, entry, warnings=warnings)
+                    return await self._roll_back(site, source, targets, printer, entry, consent, warnings=warnings)
                 stages = _with_warnings(warnings, restore_stages(context, source, targets))
-                outcome = await self._execute(context, self._run_request(context, site.draft), stages, printer, entry)
+                run = Run(self._store, self._run_request(context, site.draft), stages)
+                outcome = await self._execute(context, run, printer, entry, consent)
                 return await site.with_addresses(outcome)
 
     async def _examine(
@@ -216,6 +219,7 @@ class Restores:
         losses += [
             each.loss for each in await visible_volumes(context) if each.has_data and each.component in context.clusters
         ]
+        losses += await losses_in(Graph.of(firewall_steps(context)))
         return targets, require_consent(context.name, losses, Consent(frozenset(accepted)))
 
     async def _roll_back(
@@ -225,6 +229,7 @@ class Restores:
         targets: Sequence[Target],
         printer: Printer,
         entry: OpenEntry,
+        consent: Consent,
         *,
         warnings: Sequence[str],
     ) -> Outcome:
@@ -255,7 +260,7 @@ class Restores:
             former.ownership, former.assumed_gone = context.ownership, context.assumed_gone
             await former.observe()
             stages = _with_warnings(warnings, requested_restore_stages(former, list(restores), volumes))
-            outcome = await self._execute(former, run_request, stages, printer, entry)
+            outcome = await self._execute(former, Run(self._store, run_request, stages), printer, entry, consent)
             return await replace(site, context=former).with_addresses(outcome)
 
     async def describe_recovery(self, environment: str, cluster: str, accepted: Collection[str] = ()) -> list[str]:
@@ -274,7 +279,8 @@ class Restores:
         async with self._recoverable(environment, cluster, accepted) as (context, consent):
             stages = _with_warnings(_loss_warnings(consent), recovery_stages(context, cluster))
             with self._records.journal.entry("restore", environment=environment, subject=environment) as entry:
-                return await self._execute(context, self._run_request(context), stages, printer, entry)
+                run = Run(self._store, self._run_request(context), stages)
+                return await self._execute(context, run, printer, entry, consent)
 
     @asynccontextmanager
     async def _recoverable(
@@ -309,15 +315,10 @@ class Restores:
         return RunRequest(context.name, "restore", text, base=record.version, draft=draft, prepare=protect)
 
     async def _execute(
-        self,
-        context: EnvironmentContext,
-        run_request: RunRequest,
-        stages: Sequence[Stage],
-        printer: Printer,
-        entry: OpenEntry,
+        self, context: EnvironmentContext, run: Run, printer: Printer, entry: OpenEntry, consent: Consent
     ) -> Outcome:
         try:
-            return await self._foreground.execute(context, Run(self._store, run_request, stages), printer, entry)
+            return await self._foreground.execute(context, run, printer, entry, consent)
         finally:
             for cluster in context.clusters.values():
                 cancel_restore(cluster)

@@ -49,7 +49,7 @@ class VolumeRestores:
                 record = context.record_at_opening or self._records.record(name)
                 request = RunRequest(name, ACTION, record.document or "", base=record.version)
                 run = Run(store, request, one_volume_stages(context, checked))
-                outcome = await self._foreground.execute(context, run, printer, entry)
+                outcome = await self._foreground.execute(context, run, printer, entry, Consent(frozenset(accepted)))
                 if outcome.good:
                     entry.text = f"{checked.target.title} of {name} is restored"
                     return replace(outcome, message=entry.text)

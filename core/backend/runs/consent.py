@@ -29,7 +29,8 @@ async def obtain_consent(records: Records, context: EnvironmentContext, offered:
 
 async def planned_losses(context: EnvironmentContext) -> list[Loss]:
     """The losses of deploying the context's document. Only steps that can lose something are probed."""
-    if context.store.environments.require(context.name).document is None:
+    # New machines have nothing to lose, unlike an inventory's.
+    if context.store.environments.require(context.name).document is None and not context.cloud.keeps_machines:
         return []
     try:
         return unique_losses(loss for step in await planned_steps(context, plan_losses) for loss in step.losses)

@@ -7,6 +7,7 @@ from dataclasses import replace
 from functools import cached_property, partial
 from itertools import islice
 
+from core.api.home.orders import DEPLOY, RESTORE
 from core.engine.step import Step, component_step
 from core.environment.applications.variables import value_sources
 from core.environment.applications.workload_contexts import workload_contexts
@@ -26,9 +27,11 @@ from core.workloads.passwords.on_hosts import OnHost
 from core.workloads.passwords.runtime import Runtime
 from core.workloads.pods.claims import LOCAL_DATA_DIRECTORY
 from core.workloads.reconciler import Reconciler
+from core.workloads.variables import ValueSources
 from core.workloads.versions.records import VersionRecord
 
 _AROUND = (Phase.WORKLOAD, Phase.CONTAINER, Phase.APPLICATION_READY)
+_DEPLOYED = (DEPLOY, "succeeded")
 
 
 def with_passwords(context: EnvironmentContext, steps: Sequence[Step]) -> list[Step]:
@@ -68,7 +71,8 @@ class Passwords:
     def guards(self) -> Iterator[Step]:
         for scope in sorted(self._scopes_with_data() & self._runtimes.keys()):
             servers, runtime = [each for each, _ in self.groups if scope_id(each.host) == scope], self._runtimes[scope]
-            guard = Guard(runtime, scope, servers, self._everybody, self._copy_times(), self._replaced)
+            expected = _claims_of_last_deployment(self._context, self._sources, scope)
+            guard = Guard(runtime, scope, servers, self._everybody, self._copy_times(), self._replaced, expected)
             title = "check the data and passwords of applications"
             step = component_step(runtime.name, Phase.DATA_GUARD, title, guard.probe, guard.apply)
             yield replace(step, losses=guard.losses)
@@ -149,6 +153,15 @@ def place_of(declared: Declared) -> str:
 
 def _scopes_with_claims(document: Declaration) -> set[str]:
     return {scope_id(host) for _, host, application in document.applications() if application.writable_claims}
+
+
+def _claims_of_last_deployment(context: EnvironmentContext, sources: ValueSources, scope: str) -> frozenset[str]:
+    """None once another run has begun that may have lost them with consent, or not have created them yet."""
+    runs = context.store.deployments.list(context.name)
+    last = next((run for run in runs if run.state != "succeeded" or run.action in (DEPLOY, RESTORE)), None)
+    documents = islice(sources.previous_documents(()), 1) if last and (last.action, last.state) == _DEPLOYED else ()
+    applications = (each for old in documents for _, host, each in old.applications() if scope_id(host) == scope)
+    return frozenset(claim for application in applications for claim in application.created_claims)
 
 
 async def _has_directory(context: EnvironmentContext, cluster: str, claim: str) -> bool:

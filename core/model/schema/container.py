@@ -272,6 +272,11 @@ class Application(Declared):
         return {volume.claim for volume in self.volumes.values() if isinstance(volume, ClaimVolume)}
 
     @property
+    def created_claims(self) -> set[str]:
+        """The names of the claims that a deployment creates, which are those with a size."""
+        return {volume.claim for volume in self.volumes.values() if isinstance(volume, ClaimVolume) and volume.size}
+
+    @property
     def writable_claims(self) -> set[str]:
         """The names of the claims to which the application may write."""
         return {

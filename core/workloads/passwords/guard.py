@@ -24,7 +24,7 @@ class Guard:
     """Probe and apply for the `servers` of one scope; `everybody` are all applications of the document.
 
     `copy_times` has the time of the data that a roll-back brings back, by unit; it is None in a deployment.
-    `deployed` are the applications that a roll-back replaces.
+    `deployed` are the applications that a roll-back replaces. `expected` are the claims that are known to have existed.
     """
 
     runtime: Runtime
@@ -33,6 +33,7 @@ class Guard:
     everybody: Sequence[Declared]
     copy_times: Mapping[Unit, float] | None = None
     deployed: Sequence[Declared] = ()
+    expected: frozenset[str] = frozenset()
     _losses: list[Loss] = field(default_factory=list)
     _adopted: set[tuple[str, str]] = field(default_factory=set)
     _is_accepted: bool = False
@@ -67,6 +68,7 @@ class Guard:
             losses += [loss for server in self.servers for loss in self._of_earlier_clients(server, self.deployed)]
             return [*losses, *(loss for server in self.servers for loss in self._of_copy(server, self.copy_times))]
         installed = await self.runtime.installed()
+        losses += await self._deleted_by_others(installed)
         return [*losses, *await self._left_behind(installed), *await self._inherited(installed)]
 
     async def _of_server(self, server: Server) -> list[Loss]:
@@ -138,6 +140,17 @@ class Guard:
         if settled and not engine.dialect and settled.changed > times.get(server.unit, settled.changed):
             text = f"the password in the copy of {server.title} may be that from before {moment(settled.changed)}"
             yield self.runtime.loss(server.database.data, "copy", f"{text}, and {engine.title} keeps it")
+
+    async def _deleted_by_others(self, installed: Sequence[Installed]) -> list[Loss]:
+        """Claims that the run would create again, so that an application without its data would look well."""
+        known = self.expected.union(*(each.claims for each in installed))
+        needed = known & {claim for each in self._nearby() for claim in each.application.created_claims}
+        text = "{} was deleted, and would start empty; afterwards, `gondolier restore --volume` brings a backup's data"
+        return [
+            self.runtime.loss(claim, "deleted", text.format(claim))
+            for claim in sorted(needed - await self.runtime.claims() if needed else ())
+            if not await self.runtime.has_inherited(claim)
+        ]
 
     async def _left_behind(self, installed: Sequence[Installed]) -> list[Loss]:
         """Claims that stay while their application, perhaps under another name, goes on without their data."""
