@@ -44,7 +44,7 @@ def parse(text: str, file: str = "<document>", *, extra_check: ExtraCheck = lamb
         problems = _problems(extra_check(declaration), tree, file)
     if problems or declaration is None:
         raise DocumentError(problems)
-    return Environment(**dict(declaration))
+    return Environment(**dict(declaration) | {"firewall": declaration.firewall or False})
 
 
 def dump(environment: Environment) -> str:

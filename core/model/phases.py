@@ -105,7 +105,7 @@ class Phase(Enum):
     CALICO_PROGRAMS = _Row("programs", _MACHINE, _S.MACHINES, "install calicoctl", key="calico-programs")
     NODE_IMAGES = _Row("images", _MACHINE, _S.MACHINES, "container images")
     STAND_IN = _Row("stand-in", _MACHINE, _S.MACHINES, "stand-in during a replacement")
-    INTERNAL = _Row("internal", _MACHINE, _S.MACHINES, "protect the pod network", _T.SAFEGUARDS)
+    INTERNAL = _Row("internal", _MACHINE, _S.MACHINES, "protect the containers' network", _T.SAFEGUARDS)
     FIREWALL = _Row("firewall", _MACHINE, _S.MACHINES, "firewall", _T.SAFEGUARDS)
     WIREGUARD = _Row("wireguard", _MACHINE, _S.MACHINES, "install WireGuard", _T.SAFEGUARDS)
     WIREGUARD_PEERS = _Row("wireguard-peers", _MACHINE, _S.MACHINES, "WireGuard's peers", _T.SAFEGUARDS)

@@ -199,7 +199,9 @@ class Restores:
                 notes = [*site.notes, *_notes(context, source, targets, roll_back=roll_back)]
                 warnings = [*_loss_warnings(consent), *notes]
                 if roll_back:
-                    return await self._roll_back(site, source, targets, printer, entry, consent, warnings=warnings)
+                    return await self._roll_back(
+                        site, source, targets, printer, entry, consent=consent, warnings=warnings
+                    )
                 stages = _with_warnings(warnings, restore_stages(context, source, targets))
                 run = Run(self._store, self._run_request(context, site.draft), stages)
                 outcome = await self._execute(context, run, printer, entry, consent)
@@ -229,8 +231,8 @@ class Restores:
         targets: Sequence[Target],
         printer: Printer,
         entry: OpenEntry,
-        consent: Consent,
         *,
+        consent: Consent,
         warnings: Sequence[str],
     ) -> Outcome:
         """Document, versions and restores are recorded in one transaction: from then on, every run goes back."""

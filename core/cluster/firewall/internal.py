@@ -1,7 +1,6 @@
 """Keeps machines outside the cluster from its pods, its Services and the pod network's tunnel.
 
-A node forwards packets, so without these rules a neighbour needs only a route through it. They also keep pods
-from the cloud's metadata service.
+A node forwards packets, so without these rules a neighbour needs only a route through it.
 """
 
 from __future__ import annotations
@@ -11,11 +10,12 @@ from functools import partial
 from ipaddress import collapse_addresses, ip_network
 
 from core.cluster.context import ClusterContext
+from core.cluster.firewall.metadata import metadata_state
 from core.cluster.firewall.tables import load_tables, table_state
 from core.cluster.networks import network_of
 from core.cluster.spec.blueprint import Blueprint
 from core.engine.step import Step
-from core.machines.state import DesiredState
+from core.machines.state import DesiredState, combine
 from core.model.phases import Phase
 from core.model.schema.strings import is_address
 
@@ -39,13 +39,14 @@ def member_addresses(blueprint: Blueprint) -> list[str]:
 def internal_state(blueprint: Blueprint) -> DesiredState:
     """The rules, which are the same on every node."""
     cluster, network = blueprint.cluster, network_of(blueprint)
-    return table_state(
+    internal = table_state(
         "internal",
         cluster=cluster,
         admitted=merged([*member_addresses(blueprint), *cluster.internal_networks]),
         interfaces=network.interfaces,
         tunnel_ports=network.tunnel_ports,
     )
+    return combine([internal, metadata_state(is_allowed=cluster.metadata_service)])
 
 
 def internal_steps(context: ClusterContext) -> Iterator[Step]:

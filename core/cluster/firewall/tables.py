@@ -13,7 +13,7 @@ PROGRAM, UNIT = "/usr/local/sbin/gondolier-nftables", "gondolier-nftables.servic
 FOLDER = "/etc/gondolier/nftables"
 
 DAEMON = Daemon(UNIT, is_optional=True)
-"""Machines of earlier releases lack it, and so do Docker hosts that never had a firewall."""
+"""Machines of earlier releases lack it."""
 
 
 def table_path(name: str) -> str:

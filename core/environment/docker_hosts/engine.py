@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from pathlib import Path
 from urllib.parse import urlsplit
 
 from core.cluster.daemons.docker_engine import engine_state
 from core.cluster.firewall import tables
+from core.cluster.firewall.metadata import metadata_state
 from core.engine.step import Step
 from core.environment.docker_hosts import jobs
 from core.environment.host_context import HostContext
@@ -28,8 +29,8 @@ DOCKER = "docker.service"
 
 _ENGINE = "docker.io"
 
-PACKAGES = (_ENGINE, "iptables", "ca-certificates")
-"""Debian's Docker Engine and its dependencies."""
+PACKAGES = (_ENGINE, "iptables", "nftables", "ca-certificates")
+"""Debian's Docker Engine and its dependencies, and what loads Gondolier's rules."""
 
 AGENT_PACKAGES = ("python3",)
 """Packages of the helper programs: liveness checks, jobs, and access for logins other than root."""
@@ -41,8 +42,8 @@ _LIVENESS = "/usr/local/lib/gondolier/liveness.py"
 _LIVENESS_UNIT = "/etc/systemd/system/gondolier-liveness.service"
 
 
-def machine_steps(context: HostContext, spec: Callable[[Node], MachineSpec], more: Sequence[str] = ()) -> list[Step]:
-    """The host's machine with a running engine, and with `more` packages."""
+def machine_steps(context: HostContext, spec: Callable[[Node], MachineSpec]) -> list[Step]:
+    """The host's machine with a running engine."""
     node, host = context.node, context.host
     proxy = proxy_settings(host.http_proxy, (host.container_cidr, *host.no_proxy))
     # The package starts the engine, so whether a restart is needed is known only after the installation.
@@ -50,7 +51,7 @@ def machine_steps(context: HostContext, spec: Callable[[Node], MachineSpec], mor
         Phase.SYSTEM,
         f"Docker's packages on {node.name}",
         node,
-        lambda: DesiredState(packages=(*packages(context), *more), absent=() if proxy else (APT_PROXY,)),
+        lambda: DesiredState(packages=packages(context), absent=() if proxy else (APT_PROXY,)),
         deadline=900,
     )
     record = context.quirks.settings_record if context.quirks else None
@@ -61,6 +62,13 @@ def machine_steps(context: HostContext, spec: Callable[[Node], MachineSpec], mor
         node,
         lambda: engine_state(host.registry, context.known_quirks, host.bridge_cidr, proxy),
     )
+    metadata = context.state_step(
+        Phase.INTERNAL,
+        f"keep containers on {node.name} from the metadata service",
+        node,
+        lambda: metadata_state(is_allowed=host.metadata_service),
+        verify=tables.load_tables,
+    )
     steps = [
         create_step(context, node, spec),
         ssh_step(context, node),
@@ -68,6 +76,7 @@ def machine_steps(context: HostContext, spec: Callable[[Node], MachineSpec], mor
         system,
         *settings,
         engine,
+        metadata,
     ]
     return [*steps, _liveness_step(context)] if has_liveness(context.host) else steps
 

@@ -30,7 +30,6 @@ from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts.engine import DOCKER, machine_steps
 from core.environment.docker_hosts.jobs import has_jobs, job_steps
 from core.environment.docker_hosts.volumes import host_volume_steps
-from core.environment.firewall.admitted import firewall_packages
 from core.environment.host_context import HostContext
 from core.environment.lost_volumes import lost_volumes_condition
 from core.model.ports.endpoint import GatewayAddress
@@ -55,7 +54,7 @@ def all_host_steps(context: EnvironmentContext) -> list[Step]:
 def _steps_of_host(context: EnvironmentContext, host: HostContext) -> list[Step]:
     return [
         *host_volume_steps(context, host),
-        *machine_steps(host, partial(context.machine_spec, host.host), firewall_packages(context.environment)),
+        *machine_steps(host, partial(context.machine_spec, host.host)),
         *agent_steps(host),
         *job_steps(host),
         *host_steps(docker_context(context, host)),

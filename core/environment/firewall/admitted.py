@@ -7,13 +7,11 @@ from dataclasses import dataclass
 
 from core.cluster.context import ClusterContext
 from core.cluster.firewall.rules import API, DECLARED, SSH, Cluster, OpenPorts, Rules
-from core.cluster.firewall.tables import service_state
 from core.cluster.networks import network_of
 from core.environment.context import EnvironmentContext
 from core.model.checks.addons import ingress_ports
 from core.model.ports.connections import ApplicationHost
 from core.model.schema.container import Application, ApplicationPort
-from core.model.schema.declaration import Declaration
 from core.model.schema.duties import EVERYBODY, Firewall
 from core.model.schema.role import Role
 from core.model.schema.scope import Scope
@@ -30,11 +28,6 @@ class Addresses:
 
     members: Sequence[str]
     machines: Sequence[str]
-
-
-def firewall_packages(document: Declaration) -> tuple[str, ...]:
-    """What a Docker host needs for its firewall; nodes always have it."""
-    return service_state().packages if document.firewall else ()
 
 
 def machine_rules(

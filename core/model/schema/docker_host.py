@@ -28,6 +28,7 @@ class DockerStandaloneHost(BaseComponent):
     name: DnsLabel
     hostname: DnsLabel | None = None
     floating_ip: Boolean = Field(True, description="true or false")
+    metadata_service: Boolean = Field(False, description="true or false")
     applications: tuple[Application, ...] = Field((), description="a list of applications, each with name, image")
     registry: Registry = Field(Registry(), description="a mapping with host, mirror, ca, credentials")
     http_proxy: ProxyUrl | None = None

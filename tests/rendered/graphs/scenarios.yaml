@@ -137,7 +137,8 @@ charts-beside-pods:
     - &chart {kind: HelmRelease, name: operator, cluster: alpha, chart: "oci://example.org/operator", version: 1.0.0}
     - *web
     - {<<: *chart, name: monitor}
-    - {kind: KubernetesManifest, name: late, cluster: alpha, manifests: []}
+    - {kind: KubernetesManifest, name: late, cluster: alpha, manifests: [
+        {apiVersion: apps/v1, kind: Deployment, metadata: {name: late}, spec: {}}]}
     - {kind: KubernetesPod, name: tool, cluster: alpha, replicas: 0, applications: [{name: hooked, image: "tool:1"}]}
 
 docker-host-moves:

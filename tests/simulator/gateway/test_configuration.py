@@ -33,7 +33,7 @@ def test_haproxy_serves_what_the_agent_publishes() -> None:
     settings = rules.Settings(server="https://x", ca="", cert="", key="", node="gateway-1")
     services = [rules.service_of(service("web", 8080)), rules.service_of(service("db", 5432))]
     slices = [rules.slice_of(slice_of("web", "192.168.0.1", "192.168.0.2"))]
-    publications = rules.publications(services, slices, ("22",), {2022})
+    publications = rules.publications(services, slices, ("22",), {2022}, open_ports=("8080/TCP", "5432/TCP"))
     served = [publication for publication in publications if publication.state == "served"]
 
     assert [(publication.port, publication.state) for publication in publications] == [

@@ -233,9 +233,10 @@ def test_a_database_is_internal_unless_another_scope_is_chosen() -> None:
     filled = form("postgresql")
     scopes = []
     for _ in range(4):
-        scopes.append(filled.order.parameters["scope"])
+        scopes.append(filled.order.parameters.get("scope"))
         filled.cycle(line(filled, "scope"), 1)
-    assert scopes == ["internal", "cloud", "public", "internal"]
+    assert scopes == [None, "internal", "cloud", "public"]
+    assert line(filled, "scope").default == "internal"
 
 
 def test_an_environment_without_clusters_and_hosts_is_reported() -> None:

@@ -16,6 +16,7 @@ import pytest
 from core.cluster.agent import gateway
 from tests.unit.agent.certificates import Authority
 from tests.unit.agent.fake_api import FakeApi
+from tests.unit.agent.objects import OPEN_PORTS
 
 PATIENCE = 30.0
 
@@ -52,6 +53,7 @@ class Agent:
             "sockets": [],
             "bind": "127.0.0.1",
             "reserved_ports": [22, "8472/UDP"],
+            "open_ports": OPEN_PORTS,
             "quiet": 0.05,
             "tick": 0.2,
             "pause": 0.05,

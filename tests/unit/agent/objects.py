@@ -8,6 +8,8 @@ from typing import Any
 JSON = dict[str, Any]
 Port = tuple[str, int, str]
 
+OPEN_PORTS = [f"{port}/{protocol}" for port in (53, 80, 81, 443, 5432, 8080) for protocol in ("TCP", "UDP")]
+
 
 def service(
     name: str,

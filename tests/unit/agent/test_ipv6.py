@@ -52,7 +52,7 @@ class Gateway:
     def serving(self, item: JSON) -> Iterator[None]:
         ports = [(port["name"], 8080, "TCP") for port in item["spec"]["ports"]]
         pods = slice_of(endpoint_slice(item["metadata"]["name"], ["127.0.0.1"], *ports))
-        decided = publications([service_of(item)], [pods], (), ())
+        decided = publications([service_of(item)], [pods], (), (), open_ports=["80/TCP"])
         file = self.folder / "haproxy.cfg"
         file.write_text(render_haproxy(decided, settings(haproxy_socket=f"abns@{self.space.name}")))
         with self.space.running("haproxy", "-db", "-f", str(file)):
@@ -141,5 +141,5 @@ def test_ipv6_is_left_out_where_the_kernel_lacks_it_or_another_program_has_the_p
 
 def test_an_annotation_that_cannot_be_read_is_named() -> None:
     (item := web())["metadata"]["annotations"]["gondolier.io/ipv6"] = "false"
-    [refused] = publications([service_of(item)], [], (), ())
+    [refused] = publications([service_of(item)], [], (), (), open_ports=["80/TCP"])
     assert (refused.state, refused.message.partition(":")[0]) == ("invalid", "annotation gondolier.io/ipv6")

@@ -31,7 +31,8 @@ def settle(*items: JSON, addresses: Mapping[str, str] = TWO, busy: str = "") -> 
         told = []
         for node in TWO:
             services = [service_of(item) for item in items]
-            decided = publications(services, [], ["22"], [80] if node == busy else [], bool(addresses))
+            taken = [80] if node == busy else []
+            decided = publications(services, [], ["22"], taken, bool(addresses), open_ports=["80/TCP"])
             for report in reports(services, decided, node, addresses):
                 told.append(report)
                 for item in items:

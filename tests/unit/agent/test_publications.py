@@ -14,7 +14,8 @@ HTTP = ("http", 80, "TCP")
 def decide(*items: dict[str, Any], reserved: tuple[str, ...] = (), taken: tuple[int, ...] = ()) -> list[Publication]:
     services = [service_of(item) for item in items if "spec" in item]
     slices = [slice_of(item) for item in items if "endpoints" in item]
-    return publications(services, slices, reserved, taken)
+    open_ports = [f"{number}/{protocol}" for each in services for _, number, protocol in each.ports]
+    return publications(services, slices, reserved, taken, open_ports=open_ports)
 
 
 def states(decided: list[Publication]) -> dict[str, str]:
@@ -23,7 +24,14 @@ def states(decided: list[Publication]) -> dict[str, str]:
     }
 
 
-def test_a_plain_service_in_default_is_published_without_being_asked() -> None:
+@pytest.mark.parametrize("kind", ["ClusterIP", "NodePort"])
+def test_a_plain_service_has_only_its_open_ports_published(kind: str) -> None:
+    plain = [service_of(service("web", HTTP, ("db", 5432, "TCP"), kind=kind))]
+    assert publications(plain, [], (), ()) == publications(plain, [], (), (), open_ports=["80/UDP"]) == []
+    assert states(publications(plain, [], (), (), open_ports=["80/TCP"])) == {"web:80/TCP": "no endpoints"}
+
+
+def test_a_plain_service_in_default_is_published_at_an_open_port() -> None:
     decided = decide(service("web", HTTP), endpoint_slice("web", ["10.0.0.2", "10.0.0.10"], ("http", 8080, "TCP")))
     assert decided == [Publication("default", "web", 80, "TCP", (("10.0.0.2", 8080), ("10.0.0.10", 8080)), ipv6=True)]
 

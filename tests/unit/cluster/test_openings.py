@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any
 
 import pytest
@@ -81,11 +82,13 @@ def test_a_new_object(manifest: Part, expected: str) -> None:
     assert words(manifest, manifest) == ""
 
 
-def test_gateways_publish_every_service_of_the_default_namespace() -> None:
-    assert openings(None, service(), "default") == (Opening("web", "TCP", 80, "gateways", "alpha", ("anywhere",), 80),)
-    assert not openings(None, service(clusterIP="None"), "default")
+def test_gateways_publish_a_service_of_the_default_namespace_at_an_open_port() -> None:
+    opened = partial(openings, namespace="default", fields="gateways: {open_ports: [{port: 80}]}")
+    assert not openings(None, service(), "default")
+    assert opened(None, service()) == (Opening("web", "TCP", 80, "gateways", "alpha", ("anywhere",), 80),)
+    assert not opened(None, service(clusterIP="None"))
     hidden = service({"gondolier.io/publish": "none"})
-    assert not openings(None, hidden, "default") and openings(hidden, service(), "default")
+    assert not opened(None, hidden) and opened(hidden, service())
 
 
 def test_only_what_is_wider_than_before_is_named() -> None:

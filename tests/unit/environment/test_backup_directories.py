@@ -167,7 +167,7 @@ def test_only_this_environments_scheduled_backups_are_pruned(shelf: Path) -> Non
     assert [path.name for path in scheduled_backups(shelf, "lab", "1")] == ["lab-20260101T000000Z.backup"]
 
 
-@pytest.mark.parametrize("options", [("--volumes",), ("--to", "shelf")])
+@pytest.mark.parametrize("options", [("--passphrase-file", __file__), ("--to", "shelf")])
 def test_maintain_does_nothing_without_a_directory_and_a_passphrase(
     options: tuple[str, ...], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -198,6 +198,11 @@ async def test_only_the_containers_with_the_volume_are_stopped_and_their_kubelet
         stopped.extend(command.split()[-1:] if " stop " in command else ())
         return Completed(0, "active" if "is-active" in command else json.dumps(answers.get(command, listed)), "")
 
+    async def read(path: str) -> bytes:
+        return b"runtime-endpoint: unix:///run/containerd/containerd.sock"
+
     volume = replace(LEDGER, persistent_volume="gondolier-ledger")
-    assert await stop_pods(cast("Any", SimpleNamespace(run=answer)), [volume], lambda text, level="info": None)
+    assert await stop_pods(
+        cast("Any", SimpleNamespace(run=answer, read=read)), [volume], lambda text, level="info": None
+    )
     assert stopped == ["kubelet.service", "whole", "part"]

@@ -52,7 +52,7 @@ def document(address: str = "192.0.2.1", **fields: object) -> Environment:
         ({"ports": [{"port": 6000, "end_port": 7000}]}, "`firewall.api` says who"),
         ({"ports": [{"port": 90, "end_port": 80}]}, "not below `port`"),
         ({"ports": [{"port": 85}, {"port": 80, "end_port": 90}]}, "name 85/TCP only once"),
-        (True, "{} for the defaults"),
+        ("on", "or false"),
     ],
 )
 def test_what_could_mean_something_else_is_refused(firewall: object, message: str) -> None:

@@ -96,6 +96,9 @@ def _annotations(port: ApplicationPort, host: str, serving: Serving) -> dict[str
     if serving.own_ingress and needs_nginx(port):
         return {f"{PREFIX}ssl-redirect": str(serving.https).lower()} | port.annotations
     entry_points = {ENTRY_POINTS: "websecure"} if serving.https else {}
+    if port.https_only and not serving.own_ingress:
+        # Without a certificate, ingress-nginx redirects only if forced (its user guide, "Annotations").
+        entry_points[f"{PREFIX}force-ssl-redirect"] = "true"
     return entry_points | (_AFTER_NAMES if "*" in host else {}) | port.annotations
 
 
