@@ -12,7 +12,7 @@ from typing import Any
 from core.support.redact.annotations import from_base64, repeats_object
 from core.support.redact.known import NO_SECRETS, KnownSecrets
 from core.support.redact.names import is_reference, is_secret_name, is_secret_table
-from core.support.redact.texts import HIDDEN, is_harmless, secret_spans
+from core.support.redact.texts import HIDDEN, PASSWORD_OPTIONS, is_harmless, secret_spans
 from core.support.redact.variables import is_secret_variable
 
 CHANGED = "[hidden, changed]"
@@ -196,14 +196,19 @@ class _Redactor:
 
     def _list(self, items: list[Any], counterparts: list[Any], position: _Position) -> list[Any]:
         triples = zip(items, _counterparts(items, counterparts), [None, *items], strict=False)
-        return [self._item(item, counterpart, previous, position) for item, counterpart, previous in triples]
+        programs = (item.rpartition("/")[2] for item in items if isinstance(item, str))
+        short = next(filter(None, map(PASSWORD_OPTIONS.get, programs)), "")
+        return [self._item(item, counterpart, previous, position, short) for item, counterpart, previous in triples]
 
-    def _item(self, item: Any, counterpart: Any, previous: Any, position: _Position) -> Any:
-        """An item of a list, which may be an argument: "--password=VALUE", or the value after "--password"."""
+    def _item(self, item: Any, counterpart: Any, previous: Any, position: _Position, short: str) -> Any:
+        """An item of a list, which may be a password after its option; that is `short` for the list's program."""
         if isinstance(item, dict | list):
             return self.part(item, counterpart, position)
-        if _is_secret_option(previous) and not str(item).startswith("--"):
+        if (_is_secret_option(previous) or f"{previous} " == short) and not str(item).startswith("--"):
             return self.part(item, counterpart, _SECRET)
+        if short and str(item)[:2] == short[:2] and str(item)[2:]:
+            compared = counterpart[2:] if isinstance(counterpart, str) else counterpart
+            return f"{short[:2]}{self.part(item[2:], compared, _SECRET)}"
         option, sign, value = str(item).partition("=")
         if sign and _is_secret_option(option):
             compared = counterpart.removeprefix(f"{option}=") if isinstance(counterpart, str) else counterpart

@@ -20,7 +20,23 @@ _MAY_CONTAIN_SECRET = re.compile(r"[=:,<\s]|[\w.-]{16}")
 # A truncated key is hidden up to the end of the text.
 _KEY = re.compile(r"(?s)(-----BEGIN [A-Z ]{0,20}PRIVATE KEY.*?(?:-----END [A-Z ]{0,20}PRIVATE KEY[A-Z ]*-----|\Z))")
 
+PASSWORD_OPTIONS = {
+    **dict.fromkeys(("mysql", "mysqladmin", "mysqldump", "mariadb", "mariadb-admin", "mariadb-dump"), "-p"),
+    **dict.fromkeys(("mongo", "mongosh", "mongodump", "mongorestore", "sshpass"), "-p "),
+    **dict.fromkeys(("redis-cli", "valkey-cli"), "-a "),
+    "sqlcmd": "-P ",
+}
+"""The short option for a password, by program; with a space, the password may be the next word."""
+
+
+def _client_form(option: str) -> re.Pattern[str]:
+    programs = "|".join(name for name, own in PASSWORD_OPTIONS.items() if own == option)
+    before = rf"(?<![\w-])(?:{programs})(?: ++[^\s;|&]{{1,100}}+){{0,16}}? ++{option.replace(' ', ' ?')}"
+    return re.compile(rf"""{before}('[^'\n]{{1,200}}'|"[^"\n]{{1,200}}"|[^\s"';|&-][^\s"';|&]*+)""")
+
+
 _FORMS = (
+    *map(_client_form, dict.fromkeys(PASSWORD_OPTIONS.values())),
     _KEY,
     re.compile(r"\b(?:Bearer|Basic)[ \t]++([A-Za-z0-9._~+/=-]{8,})"),
     # The password in an address, up to the last "@"; not a port, after which a path may have one.

@@ -16,7 +16,7 @@ from core.kube.objects.editing import to_yaml
 from core.support.redact import HIDDEN, redact
 from core.support.redact.known import KnownSecrets
 from core.support.redact.names import is_secret_name
-from core.support.redact.objects import hide_secret_data, hide_secrets, secret_data
+from core.support.redact.objects import hide_arguments, hide_secret_data, hide_secrets, secret_data
 
 SECRETS = st.lists(st.text(st.characters(codec="utf-8", exclude_categories=["Cs", "Cc", "Z"]), min_size=6), min_size=1)
 
@@ -82,6 +82,9 @@ def test_names_that_are_secret_and_those_that_are_about_one() -> None:
         ("- name: MYSQL_PWD\n  value: hunter2\n", "- name: MYSQL_PWD\n  value: [hidden]\n"),
         ('["--db-password","hunter2"]', '["--db-password",[hidden]]'),
         ("start --db-password hunter2 --port 80", "start --db-password [hidden] --port 80"),
+        ("mysql -uroot -phunter2 shop; ls -p1", "mysql -uroot -p[hidden] shop; ls -p1"),
+        ("/bin/mariadb-dump -h db -p'hunter 2' shop", "/bin/mariadb-dump -h db -p[hidden] shop"),
+        ("redis-cli -p 6379 -a hunter2 ping", "redis-cli -p 6379 -a [hidden] ping"),
         ("curl -u admin:hunter2 db", "curl -u admin:[hidden] db"),
         ("port 1\nrequirepass hunter2\n", "port 1\nrequirepass [hidden]\n"),
         ("<password>hunter2</password>", "<password>[hidden]</password>"),
@@ -94,11 +97,25 @@ def test_what_looks_like_a_secret_is_hidden_once(text: str, shown: str) -> None:
 
 
 @pytest.mark.parametrize(
+    ("words", "shown"),
+    [
+        (["env", "A=1", "/usr/bin/mysql", "-uroot", "-phunter 2"], "env A=1 /usr/bin/mysql -uroot -p[hidden]"),
+        (["redis-cli", "-p", "6379", "-a", "hunter2"], "redis-cli -p 6379 -a [hidden]"),
+        (["mysql", "-p", "shop"], "mysql -p shop"),
+        (["mkdir", "-pv", "mysql.d"], "mkdir -pv mysql.d"),
+    ],
+)
+def test_the_short_option_of_a_client_is_hidden(words: list[str], shown: str) -> None:
+    assert " ".join(hide_arguments(words, {})) == shown
+
+
+@pytest.mark.parametrize(
     "text",
     [
         'MountVolume.SetUp failed for volume "tls-secret" : secret "tls" not found',
         "keys/lab/ca.key: Permission denied",
         "rotate encryption-key: done",
+        "mysql -u root -p shop && mysql -P3306 -p$MYSQL_PASSWORD",
         "3Mztq5U2w83B10oPw==\n-----END CERTIFICATE-----",
         "--tls-key=/etc/tls/tls.key --token-file /run/token",
         "https://registry:5000/shop/web@sha256:abc",
