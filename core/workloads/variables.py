@@ -8,12 +8,11 @@ from dataclasses import dataclass
 from core.model.ports.connections import ApplicationHost, find_target, required_scope
 from core.model.ports.endpoint import LOOPBACK, Endpoint, nearest
 from core.model.schema.container import Application
-from core.model.schema.container_settings import MAX_FILE_BYTES
 from core.model.schema.declaration import Declaration
 from core.model.schema.env_values import ConnectionValue, EnvValue, GeneratedValue, SecretValue, SharedValue
 from core.model.schema.pod import KubernetesPod
 from core.store.vault import UNMARKED, MarkedSecret, Vault
-from core.support.errors import Refusal, Unknown
+from core.support.errors import Unknown
 from core.workloads.credentials import Credential, PreviousDocuments, no_documents
 
 Value = str | MarkedSecret
@@ -72,11 +71,7 @@ class Resolver:
 
     def secret_files(self, application: Application) -> dict[str, Value]:
         """The application's secret files, by path."""
-        files = {path: self._sources.vault.read_file(secret) for path, secret in application.secret_files.items()}
-        if (size := sum(len(file.data) for file in files.values())) > MAX_FILE_BYTES:
-            where = f"{self._host.name}/{application.name}"
-            raise Refusal(f"its secret files have {size:,} bytes", where=where, fix="use at most 1 MiB together")
-        return dict(files)
+        return {path: self._sources.vault.read_file(secret) for path, secret in application.secret_files.items()}
 
     def value(self, application: Application, name: str) -> Value:
         """The value of one variable."""

@@ -11,6 +11,8 @@ from core.cluster.spec.trusted_authorities import read_authorities
 from core.model.base import BaseComponent, own_fields
 from core.model.environment import Environment
 from core.model.schema.api_server import Oidc
+from core.model.schema.container import Application
+from core.model.schema.container_settings import MAX_FILE_BYTES
 from core.model.schema.duties import Acme, Alerts, Backups
 from core.model.schema.env_values import SecretValue
 from core.model.schema.machine_settings import FileSecret
@@ -49,6 +51,8 @@ def _readers(part: object, skipped: tuple[type, ...]) -> Iterator[Callable[[], o
     elif isinstance(part, BaseModel):
         if isinstance(part, BaseComponent):
             yield from _readers([SecretValue.model_validate(fields) for _, fields in part.references()], skipped)
+        if isinstance(part, Application) and part.secret_files:
+            yield partial(_refuse_large_files, part)
         if isinstance(part, Registry) and (file := part.ca):
             yield lambda: read_authorities(file)
         if isinstance(part, Oidc | Acme) and (authority := part.ca):
@@ -60,3 +64,9 @@ def _readers(part: object, skipped: tuple[type, ...]) -> Iterator[Callable[[], o
     elif isinstance(part, dict | list | tuple):
         for value in part.values() if isinstance(part, dict) else part:
             yield from _readers(value, skipped)
+
+
+def _refuse_large_files(application: Application) -> None:
+    if (size := sum(len(read_secret_bytes(secret)) for secret in application.secret_files.values())) > MAX_FILE_BYTES:
+        what = f"the secret files of {application.name} have {size:,} bytes"
+        raise Refusal(what, fix="use at most 1 MiB together")

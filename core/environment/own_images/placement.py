@@ -82,5 +82,5 @@ def require_image(context: EnvironmentContext, name: str) -> OwnImage:
     """Raises `Refusal` unless the home has the whole image."""
     if image := kept_image(context, name):
         return image
-    what = f"the image {name} is not kept here; only the last {KEPT} of each application are"
+    what = f"the image {name} is not kept here: a home has the last {KEPT} of each application, a backup only the last"
     raise Refusal(what, where=context.name, fix="build or load it again with `gondolier up FILE`")

@@ -13,6 +13,7 @@ from typing import Any
 
 import pytest
 
+from core.environment.checks.named_files import refuse_unreadable
 from core.model.attachments.checking import Submission, checked_contents
 from core.model.attachments.paths import Attachment
 from core.model.document import DocumentError, dump, parse
@@ -156,8 +157,8 @@ def test_a_container_with_a_user_can_write_where_a_pod_can(user: str | None, ent
 
 def test_files_beyond_a_mebibyte_are_refused(tmp_path: Path) -> None:
     (key := tmp_path / "key").write_bytes(b"x" * (2**20 + 1))
-    with pytest.raises(Refusal, match="its secret files have 1,048,577 bytes"):
-        values_of(text({"files": {"/key": {"secret": {"file": str(key)}}}}), tmp_path / "keys")
+    with pytest.raises(Refusal, match="secret files of .* have 1,048,577 bytes"):
+        refuse_unreadable(parse(text({"files": {"/key": {"secret": {"file": str(key)}}}})))
     declared = text({"files": {"/big": {"source": "big"}, "/small": "x"}})
     sent = Submission(parse(declared), declared, "lab.yaml", {"big": Attachment((("", b"x" * 2**20),))})
     with pytest.raises(DocumentError, match="files with 1,048,577 bytes; allowed: at most 1 MiB together"):
