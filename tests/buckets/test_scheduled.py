@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import shutil
 from collections.abc import Iterator
 from pathlib import Path
@@ -68,6 +69,13 @@ def test_the_aws_variables_do_not_reach_a_documents_bucket(site: Computer, store
     finally:
         site.home.environ = environ
     assert small_parts(store) > written
+
+
+def test_another_environment_is_refused_the_folder(site: Computer, elsewhere: Computer, store: ObjectStore) -> None:
+    staging = scheduled_document(store, "site", elsewhere.directory / "secrets") | {"environment": "staging"}
+    elsewhere.home.apply(json.dumps(staging))
+    assert "it has the backups of lab – give staging a folder" in elsewhere.run("deploy staging", status=4)
+    assert not store.keys("site/staging.keys")
 
 
 def test_one_list_has_files_and_scheduled_backups(site: Computer, elsewhere: Computer, store: ObjectStore) -> None:

@@ -4,7 +4,14 @@ from __future__ import annotations
 
 import asyncio
 
-from core.environment.backups.scheduled.folder import Series, bucket_of, deployed_document, other_region, series_of
+from core.environment.backups.scheduled.folder import (
+    Series,
+    all_series,
+    bucket_of,
+    deployed_document,
+    other_region,
+    series_of,
+)
 from core.environment.backups.scheduled.keeping import passwords_in_bucket
 from core.environment.backups.scheduled.reading import passwords_at
 from core.environment.backups.scheduled.repositories import backups_of
@@ -49,6 +56,9 @@ def _try_bucket(context: EnvironmentContext, may_write: bool) -> None:
     if (backups.region or not backups.endpoint) and (region := other_region(backups)):
         raise Refusal(f"the bucket is in the region {region}", fix=f"set `backups.region: {region}`")
     earlier = series_of(folder, context.name)
+    if not earlier and (others := ", ".join(sorted({series.environment for series in all_series(folder)}))):
+        # After a disaster, `restore` and `import` could not tell from the folder which one is meant.
+        raise Refusal(f"it has the backups of {others}", fix=f"give {context.name} a folder of its own")
     # Who may not read secrets must not learn whether a passphrase is the right one.
     if not surroundings().is_blind:
         _refuse_closed_repositories(context, Series(folder, context.name, "", ()), earlier)
