@@ -47,7 +47,7 @@ def docker_members(layers: Sequence[bytes], **fields: Any) -> dict[str, bytes]:
     return members | {"config.json": config(layers, **fields), "manifest.json": json.dumps(manifest).encode()}
 
 
-def oci_members(*images: Sequence[bytes]) -> dict[str, bytes]:
+def oci_members(*images: Sequence[bytes], architectures: Sequence[str] = ()) -> dict[str, bytes]:
     """An OCI layout with compressed layers, whose index is nested as BuildKit's is."""
     members: dict[str, bytes] = {}
 
@@ -56,11 +56,13 @@ def oci_members(*images: Sequence[bytes]) -> dict[str, bytes]:
         members[f"blobs/{digest(data).replace(':', '/')}"] = data
         return {"digest": digest(data), "size": len(data)}
 
-    def manifest(layers: Sequence[bytes]) -> dict[str, Any]:
-        return blob({"config": blob(config(layers)), "layers": [blob(gzip.compress(each, 1)) for each in layers]})
+    def manifest(layers: Sequence[bytes], architecture: str = "amd64") -> dict[str, Any]:
+        settings = config(layers, architecture=architecture)
+        return blob({"config": blob(settings), "layers": [blob(gzip.compress(each, 1)) for each in layers]})
 
     attestation = manifest([b"{}"]) | {"platform": {"os": "unknown", "architecture": "unknown"}}
-    index = {"manifests": [blob({"manifests": [*map(manifest, images), attestation, {"digest": digest(b"absent")}]})]}
+    listed = map(manifest, images, architectures or ["amd64"] * len(images))
+    index = {"manifests": [blob({"manifests": [*listed, attestation, {"digest": digest(b"absent")}]})]}
     return members | {"oci-layout": b'{"imageLayoutVersion": "1.0.0"}', "index.json": json.dumps(index).encode()}
 
 

@@ -46,6 +46,20 @@ def test_only_the_cluster_and_admitted_networks_reach_pods(switch: Switch, netwo
     assert all(ways_in(nodes))
 
 
+@pytest.mark.parametrize("network", NETWORKS)
+def test_only_the_machine_reaches_the_metadata_service(switch: Switch, network: str) -> None:
+    nodes, service = two_nodes(switch, network), "169.254.169.254"
+    nodes.neighbour.run(f"ip address add {service}/32 dev eth0")
+    nodes.first.run(f"ip route add {service} via {NEIGHBOUR}")
+    for port in (80, 53):
+        nodes.neighbour.listen("tcp", port)
+    nodes.first.load(internal_state(nodes.blueprint()))
+    assert not nodes.pod.reaches(service, 80)
+    assert nodes.first.reaches(service, 80) and nodes.pod.reaches(service, 53)
+    nodes.first.load(internal_state(nodes.blueprint(metadata_service=True)))
+    assert nodes.pod.reaches(service, 80)
+
+
 def test_an_address_of_the_machine_in_the_range_of_pods_stays_reachable(switch: Switch) -> None:
     nodes = two_nodes(switch, "calico")
     nodes.first.run("ip address add 10.200.99.1/24 dev eth0")

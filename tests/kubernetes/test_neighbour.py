@@ -59,6 +59,30 @@ APPLICATIONS = [
     {"kind": "KubernetesManifest", "name": "door", "cluster": "alpha", "manifests": [_NODE_PORT]},
 ]
 
+MINIMAL = """\
+environment: site
+provider: {kind: inventory, machines: [%(machine)s]}
+components:
+  - kind: KubernetesCluster
+    name: alpha
+    version: "%(version)s"
+    workers: {count: 0}
+    gateways: {count: 0%(gateways)s}
+    registry: {mirror: "%(mirror)s"}
+  - {kind: KubernetesPod, name: db, cluster: alpha, applications: [{name: db, catalogue: postgresql}]}
+  - {kind: HelmRelease, name: admin, cluster: alpha, chart: ./chart}
+"""
+CHART = """\
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: admin}
+spec:
+  selector: {matchLabels: {app: admin}}
+  template: {metadata: {labels: {app: admin}}, spec: {containers: [{name: admin, image: "nginx:1.30"}]}}
+---
+{apiVersion: v1, kind: Service, metadata: {name: admin}, spec: {selector: {app: admin}, ports: [{port: 80}]}}
+"""
+
 
 @dataclass
 class Site:
@@ -161,8 +185,10 @@ class TestCluster:
         eventually(partial(site.judge.host.reaches, site.address("one"), 8000), "the stray server", 60)
         limited = {"port": 9100, "end_port": 9102, "protocol": "UDP", "sources": [f"{NEIGHBOUR_6}/128"]}
         site.firewall = {"api": [f"{OPERATOR}/32"], "ports": [limited]}
-        assert any("closes on kube-1: 8000/TCP (python3)" in text for text in site.declare_cluster(1))
-        site.lab.run("deploy", "site")
+        site.declare_cluster(1)
+        refusal = site.lab.run("deploy", "site", code=4)
+        assert "the firewall closes the port of python3" in refusal and site.lab.json("history", "site") == []
+        site.lab.run("deploy", "site", "--accept-loss", "alpha/kube-1:8000/TCP")
         assert promised(site.opened, NEIGHBOUR) == {("TCP", 22), ("TCP", 80), ("UDP", 5353)}
         site.check("one")
         assert site.lab.plan("site") == []
@@ -207,6 +233,41 @@ class TestCluster:
         assert "gondolier" not in site.shell("three", "nft list tables; ls /usr/local/sbin")
         assert site.address("three") not in site.shell("one", "nft list ruleset | sed -n '/gondolier_/,/^}/p'")
         assert site.lab.plan("site") == []
+
+
+class TestMinimalDocument:
+    @pytest.fixture(scope="class")
+    @classmethod
+    def site(cls, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
+        yield from open_site(tmp_path_factory.mktemp(OWNER), ("one",))
+
+    def declare(self, site: Site, gateways: str = "") -> str:
+        (site.folder / "chart/templates").mkdir(parents=True, exist_ok=True)
+        (site.folder / "chart/Chart.yaml").write_text("{apiVersion: v2, name: admin, version: 1.0.0}")
+        (site.folder / "chart/templates/all.yaml").write_text(CHART)
+        values = {"machine": json.dumps(site.entries["one"]), "version": mirror.kubernetes(), "gateways": gateways}
+        (file := site.folder / "site.yaml").write_text(MINIMAL % (values | {"mirror": site.lab.registry}))
+        return str(file)
+
+    def test_only_ssh_and_the_api_are_reached(self, site: Site) -> None:
+        site.lab.run("up", "--yes", self.declare(site))
+        for words in ("--name plain --port 8081", "--name side --port 8082 --type NodePort"):
+            site.shell("one", f"kubectl expose deployment admin --target-port 80 {words}")
+        address = site.shell("one", "kubectl get service plain -o jsonpath={.spec.clusterIP}")
+        eventually(
+            partial(site.answers, "one", f"socat /dev/null TCP:{address}:8081,connect-timeout=3"), "its page", 60
+        )
+        assert site.scan("one") == ({("TCP", 22), ("TCP", 6443)},) * 2
+        assert not site.shell("one", "ss -Hltnp | grep haproxy || true"), "not even behind the firewall"
+
+    def test_an_open_port_publishes_its_service(self, site: Site) -> None:
+        report = site.lab.run("up", "--yes", self.declare(site, ", open_ports: [{port: 8081}]"))
+        assert "8081/TCP" in report.partition("Opens")[2].splitlines()[0]
+        eventually(partial(site.judge.host.reaches, site.address("one"), 8081), "the page", 60)
+        assert site.scan("one")[0] == {("TCP", 22), ("TCP", 6443), ("TCP", 8081)}
+        report = site.lab.run("up", "--yes", self.declare(site))
+        assert "8081/TCP" in report.partition("Closes")[2].splitlines()[0]
+        assert site.scan("one")[0] == {("TCP", 22), ("TCP", 6443)}
 
 
 class TestDockerHost:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shutil
 import urllib.request
 from collections.abc import Iterator
 from pathlib import Path
@@ -75,3 +76,27 @@ def test_versions_travel_by_their_layers(lab: Lab, site: OwnSite, rented: list[E
     accepting(user.run, "restore", str(site.folder / f"{name}.backup"), "--document", moved, "--yes", *backup)
     assert page(user, name).startswith(b"one")
     user.run("destroy", name, "--yes")
+
+
+def test_the_backup_is_enough_on_a_former_docker_host(
+    lab: Lab, site: OwnSite, rented: list[Entry], tmp_path: Path
+) -> None:
+    user, (first, second) = site.user(lab), rented
+    (secret := tmp_path / "passphrase").write_text("open sesame")
+    backup = (str(tmp_path / "pod.backup"), "--passphrase-file", str(secret))
+    for name, machine in {"host": second, "pod": first}.items():
+        site.write(name)
+        user.run("up", "--yes", site.document(name, lab.registry, machine))
+    user.run("backup", "pod", *backup)
+    for name in ("host", "pod"):
+        user.run("destroy", name, "--yes")
+    assert user.shell(second, "systemctl is-active containerd").strip() == "active", "Debian's, for Docker"
+
+    (home := tmp_path / "new-computer").mkdir()
+    (successor := Lab(home, lab.registry)).configure()
+    without_folder = shutil.copy(site.document("pod", lab.registry, second), home)
+    successor.run("restore", *backup, "--document", without_folder, "--yes")
+    assert page(successor, "pod").startswith(b"pod")
+    assert successor.plan("pod") == []
+    successor.run("status", "pod", "--check")
+    successor.run("destroy", "pod", "--yes")

@@ -61,14 +61,14 @@ def test_a_teams_commands_work(
         # Until the version is raised, there is none.
         advice = describe_difference(version_in(Path(released["PYTHONPATH"]))) if old_side == "server" else ""
         assert ("upgrade the server" in run(first["login"].removeprefix("gondolier "))) == bool(advice)
-        for line in LINES:
-            run(line)
         if old_side == "client":
-            assert "No such command" in run("job-runs lab/web", 2)
+            # In a script, it would accept every loss.
+            for line in LINES[: LINES.index("deploy lab")]:
+                run(line)
+            assert "accept_any_loss" in run("deploy lab", 4) and json.loads(run("history lab --json")) == []
         else:
-            assert f"does not have this call – {advice}" in run("job-runs lab/web", 4)
-        for line in REMOVAL:
-            run(line)
+            for line in (*LINES, *REMOVAL):
+                run(line)
     finally:
         server.stop()
         on_server("simulator stop --force")

@@ -29,7 +29,8 @@ def refuse_unreadable(environment: Environment, skipped: tuple[type, ...] = ()) 
         Refusal: with every file and variable that cannot be used.
     """
     problems: dict[str, None] = {}
-    for read in _readers(environment, skipped):
+    sizes = (partial(_refuse_large_files, application) for _, _, application in environment.applications())
+    for read in (*_readers(environment, skipped), *sizes):
         try:
             read()
         except Refusal as refusal:
@@ -51,8 +52,6 @@ def _readers(part: object, skipped: tuple[type, ...]) -> Iterator[Callable[[], o
     elif isinstance(part, BaseModel):
         if isinstance(part, BaseComponent):
             yield from _readers([SecretValue.model_validate(fields) for _, fields in part.references()], skipped)
-        if isinstance(part, Application) and part.secret_files:
-            yield partial(_refuse_large_files, part)
         if isinstance(part, Registry) and (file := part.ca):
             yield lambda: read_authorities(file)
         if isinstance(part, Oidc | Acme) and (authority := part.ca):

@@ -97,6 +97,7 @@ def _prepare(machine: Machine, served: Served) -> None:
         authority=served.pki.authority("ca"),
         certificate=pair.certificate,
         key=pair.key,
+        open_ports=[f"{port}/TCP" for port in (22, 80, PORT, OTHER)],
     )
     for file in state.files:
         machine.files.write(file.path, file.content, file.mode)

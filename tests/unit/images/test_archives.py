@@ -10,7 +10,7 @@ import re
 import pytest
 
 from core.store.images import layers
-from tests.images import digest, docker_members, layer, oci_members, tar
+from tests.images import config, digest, docker_members, layer, oci_members, tar
 from tests.unit.attachments.project import Project
 from tests.unit.images.documents import document, images, stored
 
@@ -43,6 +43,17 @@ async def test_a_layer_that_occurs_twice_is_stored_once(project: Project) -> Non
     assert len(stored(project)) == 2
 
 
+@pytest.mark.parametrize(("fields", "taken"), [("", LAYERS[1]), (", platform: linux/arm64", LAYERS[0])])
+async def test_of_several_architectures_the_machines_is_taken(project: Project, fields: str, taken: bytes) -> None:
+    """As a Mac with containerd's store saves them: manifest.json has only its own."""
+    members = oci_members(LAYERS[:1], LAYERS[1:], architectures=("arm64", "amd64"))
+    blobs = (config(LAYERS[:1], architecture="arm64"), gzip.compress(LAYERS[0], 1))
+    own, own_layer = (f"blobs/{digest(blob).replace(':', '/')}" for blob in blobs)
+    members |= {own_layer: blobs[1], "manifest.json": json.dumps([{"Config": own, "Layers": [own_layer]}]).encode()}
+    await project.apply(document(f"load: shop.tar{fields}"), {"shop.tar": tar(members)})
+    assert stored(project) == {digest(taken)}
+
+
 def without(members: dict[str, bytes], name: str) -> bytes:
     return tar({key: content for key, content in members.items() if key != name})
 
@@ -54,8 +65,9 @@ BAD = {
     "unexpected end": tar(DOCKER)[:15_000],
     "ended before": gzip.compress(tar(DOCKER))[:15_000],
     "has no images": tar({"etc/passwd": b"what `docker export` writes"}),
-    "has 2 images": tar(DOCKER | {"manifest.json": TWO}),
-    "for one architecture": tar(oci_members(LAYERS, LAYERS[:1])),
+    "has 2 images": tar(DOCKER | {"manifest.json": TWO} | dict.fromkeys(("a.json", "b.json"), DOCKER["config.json"])),
+    "has 2 images for amd64": tar(oci_members(LAYERS, LAYERS[:1])),
+    "has no images for amd64": tar(oci_members(LAYERS, LAYERS[:1], architectures=("arm64", "s390x"))),
     "lacks 1/layer.tar": without(DOCKER, "1/layer.tar"),
     "lacks config.json": without(DOCKER, "config.json"),
     "another checksum": tar(DOCKER | {"1/layer.tar": layer("other")}),

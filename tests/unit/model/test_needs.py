@@ -13,7 +13,7 @@ from tests.unit.model.field_types import leaves
 _SETTINGS = "packages sysctls modules units"
 _GROUP = f"labels taints flavor image availability_zone without {_SETTINGS}"
 HARMLESS = {
-    "Declaration": "environment attachments",
+    "Declaration": "environment attachments backup_exemptions",
     "Nspawn": "subnet bridge memory",
     "InventoryMachine": "name user host_key jump node_address wireguard_address",
     "OpenStack": "region project network subnet router nameservers external_network access public_access user flavor "

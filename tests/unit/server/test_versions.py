@@ -82,7 +82,7 @@ def test_answers_have_no_value_that_the_last_release_would_reject() -> None:
         "cancelled failed interrupted running succeeded",
         "cancelled failed succeeded",
         "change operate own view",
-        "claim cluster host object unknown volume",
+        "claim cluster host object port unknown volume",  # The last release's client can start no run.
         "control-plane docker-host gateway worker",
         "degraded down unknown well",  # Of a field that the last release does not know.
         "CostsMeasured",  # In the stream under a name of its own, which the last release skips.

@@ -149,7 +149,7 @@ def test_user_entries_are_read_like_documents(user_catalogue: Path, name: str, e
             "${county}",
             "12: application.env.COUNTRY: found the placeholder `${county}`; .*mean `${country}`?",
         ),
-        ("[scope]", "[scop]", '8: uses[0]: found "scop"; allowed: one of scope, storage, .*did you mean'),
+        ("[scope]", "[scop]", '8: uses[0]: found "scop"; allowed: one of scope, administration, .*did you mean'),
         ("image: mine:1", "image: “mine:1”", "7: image: found `“` (left double quotation mark, U+201C) in column 8"),
         ("default: NO", "kind: flag, default: NO", '10: parameters.country.default: found "NO"; allowed: true or f'),
         ("help: which", "help: which, pattern: '['", "10: parameters.country.pattern: found an invalid pattern"),

@@ -157,7 +157,7 @@ def test_a_container_with_a_user_can_write_where_a_pod_can(user: str | None, ent
 
 def test_files_beyond_a_mebibyte_are_refused(tmp_path: Path) -> None:
     (key := tmp_path / "key").write_bytes(b"x" * (2**20 + 1))
-    with pytest.raises(Refusal, match="secret files of .* have 1,048,577 bytes"):
+    with pytest.raises(Refusal, match=r"secret files of \w+ have 1,048,577 bytes"):
         refuse_unreadable(parse(text({"files": {"/key": {"secret": {"file": str(key)}}}})))
     declared = text({"files": {"/big": {"source": "big"}, "/small": "x"}})
     sent = Submission(parse(declared), declared, "lab.yaml", {"big": Attachment((("", b"x" * 2**20),))})
