@@ -26,7 +26,7 @@ from core.remote.versions import explained
 from core.support.backoff import Backoff
 from core.support.decodable import decodable
 from core.support.errors import NotFound, Trouble, Unreachable
-from core.support.proxies import proxy_for
+from core.support.http.proxies import proxy_for
 from core.support.versions import FIRST, HEADER, describe_difference, own_version
 
 if TYPE_CHECKING:

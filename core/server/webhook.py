@@ -16,8 +16,8 @@ from core.server.service import Service
 from core.server.settings import Webhook, read_own_secret
 from core.support.chat_formats import request_for
 from core.support.errors import Refusal, Transient, Trouble
-from core.support.proxies import with_netrc, with_proxy
-from core.support.trust import client_tls
+from core.support.http.proxies import with_netrc, with_proxy
+from core.support.http.trust import client_tls
 
 _TIMEOUT, _MAX_PAUSE = 10, 300
 

@@ -233,7 +233,7 @@ def _tls_context(*, verify: bool) -> ssl.SSLContext:
 
     if verify:
         # Only the operator's computer verifies; machines run this file without the rest of the package.
-        from core.support.trust import client_tls
+        from core.support.http.trust import client_tls
 
         return client_tls()
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)

@@ -11,9 +11,9 @@ from typing import TYPE_CHECKING, Any
 from core.kube.client.contexts import KubeContext
 from core.kube.client.kubeconfig import ClientSettings, Kubeconfig, client_settings, resolve_context
 from core.kube.client.lazy_imports import ensure_aiohttp
+from core.support.http.trust import client_tls
 from core.support.lazy_dataclasses import dataclass
 from core.support.loopback import LOOPBACK
-from core.support.trust import client_tls
 
 if TYPE_CHECKING:
     from aiohttp import (
@@ -66,7 +66,7 @@ async def open_client(
     """
     await ensure_aiohttp()
     # Imported only now that aiohttp has loaded urllib, because the first paint must not wait for that.
-    from core.support.proxies import is_in_no_proxy_network, proxy_for, with_proxy
+    from core.support.http.proxies import is_in_no_proxy_network, proxy_for, with_proxy
 
     with client_settings(resolve_context(kubeconfig, name), name, file) as declared:
         settings = replace(declared, proxy=declared.proxy or proxy_for(declared.host)) if file else declared
@@ -79,14 +79,14 @@ async def open_client(
 
 
 async def _with_proxy_unless_tunnel(request: ClientRequest, send: ClientHandlerType) -> ClientResponse:
-    from core.support.proxies import with_proxy
+    from core.support.http.proxies import with_proxy
 
     return await (send(request) if request.url.host == LOOPBACK else with_proxy(request, send))
 
 
 def direct_access(context: KubeContext, name: str) -> tuple[str, Mapping[str, str], ssl.SSLContext] | None:
     """URL, headers and TLS settings of one of the user's contexts; None unless it is plain HTTPS without a proxy."""
-    from core.support.proxies import proxy_for
+    from core.support.http.proxies import proxy_for
 
     with client_settings(context, name, context.file) as settings:
         is_plain = settings.host.startswith("https://") and "@" not in settings.host and not settings.server_name

@@ -21,8 +21,8 @@ from core.kube.client.contexts import KubeContext
 from core.kube.client.credentials import Clock, ClusterLogin, Credential
 from core.kube.client.kubeconfig_writing import one_refresh_at_a_time, read_provider, save_tokens, wait_until_writable
 from core.support.errors import Trouble, Unreachable
-from core.support.proxies import Proxies, through_proxy
-from core.support.trust import client_tls
+from core.support.http.proxies import Proxies, through_proxy
+from core.support.http.trust import client_tls
 
 Settings = Mapping[str, str]
 

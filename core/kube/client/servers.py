@@ -100,7 +100,7 @@ class DirectOrTunnel:
 
 def _has_proxy(url: str) -> bool:
     """Whether requests take a proxy, which may reach what this computer does not."""
-    from core.support.proxies import proxy_for
+    from core.support.http.proxies import proxy_for
 
     return proxy_for(url) is not None
 

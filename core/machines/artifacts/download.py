@@ -12,8 +12,8 @@ from urllib.parse import unquote, urlsplit
 from core.engine.metering import Meter
 from core.machines.artifacts.tokens import with_token
 from core.support.errors import Transient, Trouble
-from core.support.proxies import with_netrc, with_proxy
-from core.support.trust import client_tls
+from core.support.http.proxies import with_netrc, with_proxy
+from core.support.http.trust import client_tls
 
 if TYPE_CHECKING:
     from aiohttp import ClientResponse, ClientSession

@@ -12,7 +12,7 @@ import msgspec
 
 from core.support.decodable import decodable
 from core.support.errors import Transient
-from core.support.proxies import with_netrc, with_proxy
+from core.support.http.proxies import with_netrc, with_proxy
 
 if TYPE_CHECKING:
     from aiohttp import ClientHandlerType, ClientRequest, ClientResponse, ClientSession

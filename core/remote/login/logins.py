@@ -24,7 +24,7 @@ from core.remote.login.stored import Server, ServerLogin, read_login, require_lo
 from core.store.home import LOGIN, prepare
 from core.support.decodable import decodable
 from core.support.errors import Refusal, Trouble
-from core.support.proxies import proxy_for
+from core.support.http.proxies import proxy_for
 from core.support.versions import FIRST
 
 

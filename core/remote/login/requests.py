@@ -14,7 +14,7 @@ from typing import Any
 from core.api.access import USER_AGENT
 from core.remote.login.stored import Server
 from core.support.errors import Refusal, Trouble, Unreachable
-from core.support.proxies import Proxies, through_proxy
+from core.support.http.proxies import Proxies, through_proxy
 from core.support.versions import HEADER, own_version
 
 API = "/api/v1"

@@ -10,7 +10,7 @@ from pathlib import Path
 from core.store.home import LOGIN
 from core.store.keys import read_private, write_private
 from core.support.errors import Refusal, Trouble
-from core.support.trust import client_tls
+from core.support.http.trust import client_tls
 
 
 @dataclass(frozen=True, slots=True)

@@ -18,8 +18,8 @@ from core.server.access.claims import Claims, find_claim, has_overage
 from core.server.settings import Oidc, read_own_secret
 from core.store.home import expand_path
 from core.support.errors import Refusal, Unreachable
-from core.support.proxies import with_netrc, with_proxy
-from core.support.trust import client_tls
+from core.support.http.proxies import with_netrc, with_proxy
+from core.support.http.trust import client_tls
 
 _TIMEOUT = 10
 

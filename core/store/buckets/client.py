@@ -138,7 +138,7 @@ def _authority_file(pem: str, files: ExitStack) -> str | bool:
 
 
 def _client(session: Any, region: str | None, **settings: object) -> Any:
-    from core.support.proxies import is_in_no_proxy_network
+    from core.support.http.proxies import is_in_no_proxy_network
 
     create = partial(session.create_client, "s3", region or _FALLBACK, **settings)
     client = create(config=_config(None))

@@ -11,7 +11,7 @@ import aiohttp
 import pytest
 
 from core.support.errors import Trouble, Unreachable
-from core.support.proxies import proxy_for
+from core.support.http.proxies import proxy_for
 from tests.unit.server.http_clients import CLIENTS, OF_THE_SERVER
 from tests.unit.server.stand_in import StandIn, as_json
 

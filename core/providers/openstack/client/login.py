@@ -11,7 +11,7 @@ from requests import PreparedRequest
 from requests.utils import get_netrc_auth
 
 from core.providers.openstack.client.configuration import read_cloud
-from core.support.proxies import netrc_login
+from core.support.http.proxies import netrc_login
 
 _TIMEOUT = 60
 """Seconds that one request may take."""
