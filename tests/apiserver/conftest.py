@@ -10,6 +10,9 @@ import pytest
 
 from core.kube.client.api import Cluster
 from tests.apiserver.servers import guest, obstacle, running
+from tests.apiserver.staging import stage
+
+__all__ = ["stage"]
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:

@@ -3,46 +3,14 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Awaitable, Callable
-from pathlib import Path
+from collections.abc import Awaitable, Callable
 
 import pytest
-import yaml
 
-from core.kube.client.api import Cluster
-from core.store.store import Store
-from tests.apiserver.kubelet import run_pods
+from tests.apiserver.staging import SPACE
 from tests.outliving import DEFINITION, STORAGE, STORIES, Object, Stage, claim, manifest, raw
-from tests.simulator.lab import Lab
 
 pytestmark = pytest.mark.long
-
-SPACE = "outliving"
-
-
-def _document(*components: Object) -> str:
-    provider = {"kind": "kubeconfig", "context": "prod", "namespace": SPACE, "create_namespace": True}
-    return yaml.safe_dump({"environment": "kept", "provider": provider, "components": list(components)})
-
-
-@pytest.fixture
-async def stage(
-    cluster: Cluster, config: Object, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> AsyncIterator[Stage]:
-    """An environment in a namespace of its own, which goes with it."""
-    context = {"name": "prod", "context": config["contexts"][0]["context"]}
-    tmp_path.joinpath("kubeconfig").write_text(yaml.safe_dump(config | {"contexts": [context]}))
-    monkeypatch.setenv("KUBECONFIG", str(tmp_path / "kubeconfig"))
-    cluster.namespace = SPACE
-    kubelet = asyncio.create_task(run_pods(cluster, SPACE))
-    with Store(tmp_path / "home") as store:
-        lab = Lab(tmp_path / "home", store, "kept")
-        yield Stage(lab, cluster, _document, "kept")
-        assert (await lab.backend.foreground.destroy("kept", lab.report)).good, lab.report.texts
-        await lab.backend.live.close()
-    kubelet.cancel()
-    await asyncio.gather(kubelet, return_exceptions=True)
-    assert await cluster.get(f"/api/v1/namespaces/{SPACE}") is None
 
 
 @pytest.mark.parametrize("story", STORIES)
@@ -54,7 +22,7 @@ async def test_a_claim_is_not_deleted_to_change_it(stage: Stage) -> None:
     await stage.deploy(manifest("data", claim("fixed")))
     before = await stage.uids(claim("fixed"))
     changed = claim("fixed") | {"spec": STORAGE | {"accessModes": ["ReadWriteMany"]}}
-    assert not (await stage.lab.deploy(_document(manifest("renamed", changed)))).good
+    assert not (await stage.lab.deploy(stage.document(manifest("renamed", changed)))).good
     assert "immutable" in "\n".join(stage.lab.report.texts)
     assert await stage.uids(claim("fixed")) == before
 

@@ -73,31 +73,33 @@ def local(directory: str) -> dict[str, object]:
     }
 
 
-def test_a_script_gets_no_volumes_and_is_told_so(site: Operated, shelf: Path) -> None:
-    output = site.run("backup", "lab", str(shelf / "state"), "--json")
-    assert f"not in the backup: claim {LEDGER}: in no backup; --volumes saves it" in output
+def test_a_backup_names_the_volumes_that_were_declined(site: Operated, shelf: Path) -> None:
+    output = site.run("backup", "lab", str(shelf / "state"), "--no-volumes", "--json")
+    assert f"not in the backup: claim {LEDGER}: in no backup" in output
     result = json.loads(output[output.index("{") :])
     assert (result["omitted"], result["costs"]) == ([LEDGER], [])
     assert site.run("backups", str(shelf / "state")).split()[-3:] == ["0", "unverified", LEDGER]
 
 
 def test_maintain_and_status_name_the_claim_that_no_backup_has(site: Operated, tmp_path: Path) -> None:
-    output = site.run("maintain", "lab", "--to", str(tmp_path))
+    output = site.run("maintain", "lab", "--to", str(tmp_path), "--no-volumes")
     assert f"not in the backup: claim {LEDGER}: in no backup" in output
     assert "without 1 volume, verified" in output
     assert line_with("▲", site.run("status", "lab", "--check")) == "▲ claim default/ledger in no backup"
 
 
-def test_a_terminal_includes_volumes_unless_they_are_declined(site: Operated, shelf: Path) -> None:
-    assert "not in the backup" not in on_terminal(site, "backup", "lab", str(shelf / "whole"), answers={})
+def test_a_backup_has_the_volumes_unless_they_are_declined(site: Operated, shelf: Path) -> None:
+    assert "not in the backup" not in site.run("backup", "lab", str(shelf / "whole"))
     assert site.saved() == {LEDGER: True}
-    shown = on_terminal(site, "backup", "lab", str(shelf / "declined"), "--no-volumes", answers={})
+    shown = site.run("backup", "lab", str(shelf / "declined"), "--no-volumes")
     assert f"claim {LEDGER}: backed up " in shown
     listed = {
         Path(row["file"]).name: (row["volumes"], row["omitted"], row["format"])
         for row in site.json("backups", str(shelf))
     }
     assert listed == {"state": (0, [LEDGER], 2), "whole": (1, [], 2), "declined": (0, [LEDGER], 2)}
+    refusal = site.run("restore", str(shelf), "--yes", status=4)
+    assert f"the newest complete backup that can be restored is {shelf / 'whole'}" in refusal
 
 
 def test_a_local_volume_is_saved_and_others_are_named_with_the_reason(site: Operated, tmp_path: Path) -> None:
@@ -105,9 +107,14 @@ def test_a_local_volume_is_saved_and_others_are_named_with_the_reason(site: Oper
     site.with_api(lambda api: add_claim(api, "notes", local("/var/lib/gondolier-data/notes")))
     site.with_api(lambda api: add_claim(api, "disk", local("/mnt/disk")))
     site.with_api(lambda api: add_claim(api, "photos", {"csi": {"driver": "cinder.example", "volumeHandle": "1"}}))
-    output = site.run("backup", "lab", str(tmp_path / "file"), "--volumes", "--json")
+    exemptions = ["alpha/default/disk", "alpha/default/photos"]
+    for words in (("backup", "lab", str(tmp_path / "lacking")), ("maintain", "lab", "--to", str(tmp_path))):
+        assert f"`backup_exemptions: {json.dumps(exemptions)}`" in site.run(*words, status=1)
+    assert "the backups lack claim" in site.run("status", "lab", "--check", status=1)
+    site.deploy(json.dumps(json.loads(DOCUMENT) | {"backup_exemptions": exemptions}))
+    output = site.run("backup", "lab", str(tmp_path / "file"), "--json")
     result = json.loads(output[output.index("{") :])
-    assert result["omitted"] == ["alpha/default/disk", "alpha/default/photos"]
+    assert result["omitted"] == exemptions
     assert [cost["component"] for cost in result["costs"]] == ["db"]
     shown = site.run("status", "lab", "--check")
     assert "▲ claim default/photos in no backup: its data is with cinder.example" in " ".join(shown.split())
@@ -169,7 +176,7 @@ def test_a_restore_names_the_claim_that_starts_empty_as_a_loss(site: Operated, s
 
 def test_an_empty_home_names_it_before_the_question(shelf: Path, tmp_path: Path) -> None:
     with operated(tmp_path) as empty:
-        assert STARTS_EMPTY in on_terminal(empty, "restore", str(shelf / "state"), answers={}, status=4)
+        assert STARTS_EMPTY in on_terminal(empty, "restore", str(shelf / "state"), answers={"Type ": "\n"}, status=4)
         words = ("restore", str(shelf / "state"), "--accept-loss", LEDGER)
         shown = on_terminal(empty, *words, answers={"Type the environment's name": "no\n"}, status=4)
         assert STARTS_EMPTY in shown.partition("Type the environment's name")[0]
@@ -186,7 +193,8 @@ def test_with_consent_the_claim_starts_empty(site: Operated, shelf: Path) -> Non
 def test_a_docker_hosts_backup_without_volumes_brings_its_containers_back(tmp_path: Path) -> None:
     (shelf := tmp_path / "shelf").mkdir()
     with operated(tmp_path / "first", document(host(application("store", volumes=DATA)))) as first:
-        assert "not in the backup: volume box/ledger: in no backup" in first.run("maintain", "lab", "--to", str(shelf))
+        report = first.run("maintain", "lab", "--to", str(shelf), "--no-volumes")
+        assert "not in the backup: volume box/ledger: in no backup" in report
     with operated(tmp_path / "second") as second:
         assert "lost: box/ledger: volume ledger starts empty" in accepting(
             second.run, "restore", str(*shelf.iterdir()), "--yes"
