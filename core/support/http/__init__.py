@@ -1,1 +1,4 @@
-"""What every HTTP client takes from this computer: its proxies, logins and certificate authorities."""
+"""What every HTTP client takes from this computer.
+
+That is its proxies, logins and certificate authorities.
+"""

@@ -8,7 +8,7 @@ from typing import Any
 JSON = dict[str, Any]
 Port = tuple[str, int, str]
 
-OPEN_PORTS = [f"{port}/{protocol}" for port in (53, 80, 81, 443, 5432, 8080) for protocol in ("TCP", "UDP")]
+OPEN_PORTS = ["53/UDP", *(f"{port}/TCP" for port in range(1, 65536))]
 
 
 def service(
