@@ -33,14 +33,8 @@ def _writer_warnings(pod: KubernetesPod) -> list[str]:
 def _missing_login_warnings(component: ApplicationHost, application: Application) -> list[str]:
     entry = library().entries.get(application.catalogue) if application.catalogue else None
     scope = max((port.scope for port in application.ports), default=Scope.HOST)
-    if entry is None or not entry.without_login or scope < Scope.CLOUD:
+    if entry is None or not entry.without_login or scope < Scope.PUBLIC:
         return []
-    if scope is Scope.CLOUD:
-        # Machines publish such a port on all their addresses; only OpenStack's security groups narrow that.
-        return [
-            f"{component.name}/{application.name} has the scope `cloud`, and {entry.title} has no login: everybody "
-            "who can reach its port on the machines can read and delete its data – keep others out with a firewall"
-        ]
     return [
         f"{component.name}/{application.name} is public, and {entry.title} has no login: "
         "everybody who can reach it can read and delete its data – set its `scope` to `internal`"

@@ -45,7 +45,7 @@ class OwnFirewall:
             if has_firewall:
                 yield f"{name}: the document's `firewall` lets the cluster's traffic and published ports pass", "info"
             else:
-                yield f"{name}, which stops visitors and pods: add `firewall: {{}}` to the document", "warning"
+                yield f"{name}, which stops visitors and pods: remove `firewall: false` from the document", "warning"
         for chain, hook in self.native.items():
             fix = _FIXES[hook].format(pod_cidr)
             yield f"the nftables chain `{chain}` stops what it does not accept: make it {fix}", "warning"

@@ -76,20 +76,10 @@ def test_protection_comes_with_real_machines_until_the_user_decides() -> None:
         assert form.value(entry(form, "protected")) == protected
 
 
-def test_existing_machines_get_a_firewall_which_outlasts_its_fields() -> None:
-    form = DocumentForm("environment: lab\nprovider: {kind: simulated}\n")
-    assert form.edited("provider: {kind: inventory}\n").text.endswith("protected: true\nfirewall: {}\n")
-    steps = [
-        ("kind", "inventory", {}),
-        ("kind", "openstack", None),
-        ("kind", "inventory", {}),
-        ("ssh", "[192.0.2.0/24]", {"ssh": ["192.0.2.0/24"]}),
-        ("ssh", "", {}),
-    ]
-    for title, text, firewall in steps:
-        form.set(entry(form, title), text)
-        assert form.at(("firewall",)) == firewall
-    assert "firewall: {}" in form.text
+def test_a_firewall_that_is_switched_off_stays_off() -> None:
+    form = DocumentForm("environment: lab\nprovider: {kind: inventory}\nfirewall: false\n")
+    form.set(entry(form, "protected"), "true")
+    assert "firewall: false" in form.text
 
 
 def test_protection_also_comes_with_real_machines_from_the_editor() -> None:

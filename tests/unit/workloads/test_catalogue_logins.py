@@ -150,8 +150,7 @@ def test_a_document_that_connects_to_it_from_outside_its_cluster_stays_valid() -
     reader = "{name: reader, image: a, env: {DB: {kind: connection, component: data, application: db, port: 4200}}}"
     environment = _with_crate("", f"  - {{kind: DockerStandaloneHost, name: box, applications: [{reader}]}}")
     assert environment.pods()[0].applications[0].ports[0].scope is Scope.CLOUD
-    (warning,) = catalogue.find_warnings(environment)
-    assert warning.startswith("data/db has the scope `cloud`, and Crate has no login")
+    assert catalogue.find_warnings(environment) == []
 
 
 @pytest.mark.parametrize("name", ["httpd-site", "nginx-site"])
