@@ -82,7 +82,7 @@ class Stage:
         return [subject for subject in deleted if not subject.startswith("inventory")], losses, advice
 
     async def deploy(self, *components: Object) -> None:
-        assert (await self.lab.deploy(self.document(*components))).good, self.lab.report.texts
+        assert (await self.lab.deploy_consenting(self.document(*components))).good, self.lab.report.texts
         assert await self.lab.plan() == []
 
     async def live(self, thing: Object) -> Object:

@@ -123,7 +123,7 @@ class Operator:
     async def deploy(self, *components: Part) -> None:
         """Deploy these components; this must succeed and leave no changes."""
         await self.apply(*components)
-        outcome = await self.lab.deploy()
+        outcome = await self.lab.deploy_consenting()
         assert outcome.good, "\n".join([*self.lab.report.texts, outcome.message])
         assert await self.lab.plan() == []
 

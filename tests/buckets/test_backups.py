@@ -11,6 +11,7 @@ import pytest
 from botocore.exceptions import ClientError
 
 from core.store.buckets.client import request, translating
+from tests.consent import accepting_line
 from tests.object_store import BUCKET, SECRET, ObjectStore, needs_store
 from tests.server.commands import PASSPHRASE, answer, gondolier
 from tests.server.conftest import DOCUMENT
@@ -41,7 +42,7 @@ def test_a_backup_is_listed_verified_and_restored_elsewhere(server: Server, stor
     (listed,) = answer(server.home, f"backups {URL}/by-hand --verify")
     assert (listed["file"], listed["verified"], condition(server.home)) == (file, True, ("BackupVerified", "True"))
     with home_at(tmp_path) as elsewhere:
-        gondolier(elsewhere, f"restore {file} --yes")
+        accepting_line(gondolier, elsewhere, f"restore {file} --yes")
         gondolier(elsewhere, "status lab --check")
         assert condition(elsewhere) == ("BackupVerified", "True")
 
@@ -105,7 +106,7 @@ def test_owners_list_verify_fetch_and_restore_a_servers_backups(
     assert listed["verified"] and listed["clusters"] == ["alpha"]
     gondolier(owner, f"backups {listed['file']} --fetch {copy}")
     assert answer(owner, f"backups {copy} --verify")[0]["time"] == listed["time"]
-    gondolier(owner, f"restore {listed['file']} --yes")
+    accepting_line(gondolier, owner, f"restore {listed['file']} --yes")
     assert "role" in gondolier(server.user("bob", "change"), "backups server:lab", 4)
     assert "administrator" in gondolier(owner, "backups server:", 4)
     (key,) = (key for key in store.keys("nightly") if "/server/" not in key)
@@ -114,7 +115,7 @@ def test_owners_list_verify_fetch_and_restore_a_servers_backups(
 
 
 def test_an_administrator_restores_from_a_bucket_of_their_own(server: Server) -> None:
-    gondolier(server.user("eve"), f"restore {URL}/by-hand/lab.backup --yes")
+    accepting_line(gondolier, server.user("eve"), f"restore {URL}/by-hand/lab.backup --yes")
 
 
 def test_a_lost_server_comes_back_from_the_bucket(server: Server, tmp_path: Path) -> None:

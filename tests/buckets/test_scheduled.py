@@ -12,6 +12,7 @@ import pytest
 
 from core.environment.backups.scheduled import keeping
 from tests.buckets.scheduled import PASSPHRASE, Computer, computer_at, needs_restic, scheduled_document
+from tests.consent import accepting_line
 from tests.kubernetes.probes import eventually
 from tests.object_store import BUCKET, SECRET, ObjectStore, needs_store
 from tests.server import commands
@@ -103,7 +104,7 @@ def test_the_home_restores_with_what_its_document_names(site: Computer) -> None:
     site.write("saved", *DATA)
     name = site.back_up()
     site.write("later", *DATA)
-    site.run(f"restore {name} --yes")
+    accepting_line(site.run, f"restore {name} --yes")
     assert site.write("after", *DATA) == {"saved"}
 
 
@@ -130,7 +131,7 @@ def test_a_volume_that_was_not_saved_comes_from_an_earlier_backup(site: Computer
     site.run("simulator inject connection-refused lab/box")
     assert "box" in site.run("backup lab", 1)
     site.run("simulator clear --all")
-    report = site.run(f"restore {FOLDER} --yes")
+    report = accepting_line(site.run, f"restore {FOLDER} --yes")
     assert "volume box/files was not saved then: it comes from the earlier backup of 2" in report
     assert (site.write("after", canaries.LEDGER), site.write("after", canaries.FILES)) == ({"second"}, {"first"})
 
@@ -196,7 +197,7 @@ def test_the_bucket_and_the_passphrase_bring_everything_back(tmp_path: Path, sto
     shutil.rmtree(tmp_path / "old")
     with computer_at(tmp_path / "new") as new:
         new.give(store)
-        assert f"the newest backup that can be restored is {name}" in new.run(f"restore {folder} --yes")
+        assert f"the newest backup that can be restored is {name}" in accepting_line(new.run, f"restore {folder} --yes")
         assert new.write("again", *DATA) == {"saved"}
         new.home.environ = Computer(new.directory, new.home).home.environ
         later = new.back_up()
@@ -224,7 +225,7 @@ def test_an_environment_that_is_deployed_again_takes_over_the_repositories(
     elsewhere.run("destroy lab --yes")
     elsewhere.deploy(document)
     assert elsewhere.back_up() != former
-    elsewhere.run(f"restore {former} --yes")
+    accepting_line(elsewhere.run, f"restore {former} --yes")
     assert elsewhere.write("after", canaries.FILES) == {"former"}
 
 

@@ -10,6 +10,7 @@ from core.environment.backups.scheduled.folder import series_of
 from core.environment.backups.scheduled.layers import prune_layers
 from core.store.buckets.path import location
 from tests.buckets.scheduled import PASSPHRASE, computer_at, needs_restic
+from tests.consent import accepting_line
 from tests.images import write_version
 from tests.object_store import BUCKET, ObjectStore, backups_field, needs_store
 
@@ -47,4 +48,4 @@ def test_each_layer_is_saved_once_and_restored(
     assert len(layers(store)) == 2
     with computer_at(tmp_path / "second") as second:
         second.give(store)
-        assert "2 of 2 layers" in second.run(f"restore {name} --yes")
+        assert "2 of 2 layers" in accepting_line(second.run, f"restore {name} --yes")

@@ -9,6 +9,7 @@ import pytest
 import yaml
 
 from tests.buckets.scheduled import PASSPHRASE, Computer, needs_restic, scheduled_document
+from tests.consent import accepting_line
 from tests.object_store import BUCKET, SECRET, ObjectStore, needs_store
 from tests.server.commands import answer, gondolier
 from tests.server.serving import LAB, serving
@@ -33,7 +34,7 @@ def test_a_servers_environment_is_restored_from_its_bucket(
         assert store.keys("team/lab.keys")
         listed = {backup["file"]: backup for backup in answer(owner, "backups server:lab --verify")}
         assert listed[stored]["verified"] and listed[stored]["scheduled"]
-        said += gondolier(owner, f"restore {stored} --yes")
+        said += accepting_line(gondolier, owner, f"restore {stored} --yes")
         assert "volume box/files has the data of the backup" in said
         assert "cannot be fetched" in gondolier(owner, f"backups {stored} --fetch {tmp_path / 'copy'}", 4)
         assert "role" in gondolier(server.user("bob", "change"), f"restore {stored} --yes", 4)

@@ -14,6 +14,7 @@ from core.opening import open_for_console
 from core.remote.parts.environments import Overview, ServerEnvironments
 from core.simulator.client import Client
 from core.store.store import Store
+from tests.consent import accepting_line
 from tests.server import serving
 from tests.server.commands import answer, gondolier
 from tests.server.conftest import DOCUMENT
@@ -206,10 +207,10 @@ def test_backups_restores_and_the_trash(server: Server, ada: Home, admin: Api) -
     gondolier(ada, "maintain lab")
     for source in ("saved", f"server:lab/{admin('GET', f'{LAB}/snapshots')[-1]}"):
         admin("DELETE", f"{canary}/canary")
-        assert answer(ada, f"restore {source} --yes")["state"] == "succeeded"
+        assert accepting_line(answer, ada, f"restore {source} --yes")["state"] == "succeeded"
         admin("GET", f"{canary}/canary")
     Path("onto.yaml").write_text(f"{DOCUMENT}# after the loss\n")
-    assert answer(ada, "restore saved --document onto.yaml --yes")["state"] == "succeeded"
+    assert accepting_line(answer, ada, "restore saved --document onto.yaml --yes")["state"] == "succeeded"
     assert (
         "# after the loss" in gondolier(ada, f"history lab {len(answer(ada, 'history lab'))}")
         and answer(ada, "drafts lab") == []

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.consent import accepting_line
 from tests.server.commands import PASSPHRASE, answer, gondolier
 from tests.server.serving import LAB, Server, serving
 from tests.simulator.applications.documents import document, host
@@ -39,7 +40,7 @@ def test_an_owner_restores_a_volume_of_the_servers_backup_only_there(server: Ser
     for elsewhere in ("staging", tmp_path / "folder"):
         assert "--fetch" in gondolier(owner, f"{restore} --to {elsewhere}", 4)
     see(server, "store", "echo later > /data/f")
-    report = gondolier(owner, f"{restore} --to lab/box/pages")
+    report = accepting_line(gondolier, owner, f"{restore} --to lab/box/pages")
     assert (see(server, "notes"), see(server, "store")[0]) == (saved, "later")
     assert "container box/notes" in report and saved[1] not in report
 
@@ -49,7 +50,7 @@ def test_only_an_administrator_sends_a_file(server: Server, tmp_path: Path) -> N
     gondolier(owner, f"backup lab {tmp_path / 'file'} --volumes")
     see(server, "store", "echo last > /data/f")
     assert "only an administrator" in gondolier(owner, restore, 4)
-    assert answer(server.user("dan"), restore)["state"] == "succeeded"
+    assert accepting_line(answer, server.user("dan"), restore)["state"] == "succeeded"
     assert see(server, "store")[0] == "later"
 
 

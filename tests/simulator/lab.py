@@ -13,8 +13,10 @@ from core.api.home.foreground import Outcome
 from core.api.status import ComponentStatus, EndpointStatus
 from core.backend import Backend
 from core.cli.environments.plan_lines import plan_json
+from core.engine.consent import Consent
 from core.simulator.client import Client
 from core.store.store import Store
+from tests.consent import consenting
 
 PATIENCE = 30.0
 """The longest time in seconds that tests wait for an automatic change."""
@@ -43,17 +45,22 @@ class Lab:
         self.client = Client(home)
         self.report = Lines()
 
-    async def deploy(self, text: str | None = None) -> Outcome:
-        """Deploy a document, or the current one again."""
+    async def deploy(self, text: str | None = None, *accepted: str) -> Outcome:
+        """Deploy a document, or the current one again, with consent to these losses."""
         if text is not None:
             await self.backend.documents.apply(text, "lab.yaml")
         self.report = Lines()
-        return await self.backend.foreground.deploy(self.environment, self.report)
+        return await self.backend.foreground.deploy(self.environment, self.report, (), Consent(frozenset(accepted)))
 
-    async def act(self, component: str, action: str) -> Outcome:
+    async def deploy_consenting(self, text: str | None = None) -> Outcome:
+        """The same with consent to whatever it loses."""
+        return await consenting(lambda names: self.deploy(text, *names))
+
+    async def act(self, component: str, action: str, *accepted: str) -> Outcome:
         """Perform an action on a component."""
         self.report = Lines()
-        return await self.backend.foreground.act(self.environment, component, action, self.report)
+        consent = Consent(frozenset(accepted))
+        return await self.backend.foreground.act(self.environment, component, action, self.report, consent)
 
     async def inject(self, kind: str, machine: str = "", **options: Any) -> None:
         """Inject a fault into the environment or one of its machines."""

@@ -43,4 +43,4 @@ def with_lacking(
 
 def _advice(document: Declaration, lacking: Sequence[Data]) -> str:
     names = json.dumps([*document.backup_exemptions, *(each.volume.path for each in lacking)], ensure_ascii=False)
-    return f"move that data into a local claim, or deploy the document with `backup_exemptions: {names}`"
+    return f"if that data is saved elsewhere or may be lost, deploy the document with `backup_exemptions: {names}`"

@@ -21,9 +21,9 @@ from tests.simulator.lab import Lab, deployed
 class Applications(Lab):
     """An environment with helpers to inspect its applications."""
 
-    async def deployed_as(self, text: str) -> None:
+    async def deployed_as(self, text: str, *accepted: str) -> None:
         """Deploy a document; this must succeed and leave no changes."""
-        outcome = await self.deploy(text)
+        outcome = await self.deploy(text, *accepted)
         assert outcome.good, "\n".join([*self.report.texts, outcome.message])
         assert await self.plan() == []
 

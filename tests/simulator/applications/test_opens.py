@@ -9,7 +9,7 @@ from contextlib import suppress
 import pytest
 import yaml
 
-from core.progress.plan_summary import plan_summary
+from core.progress.plan_summary import Verb, plan_summary
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, Part, application, document, host, pod, port
 
@@ -32,9 +32,9 @@ def raw(*objects: Part) -> Part:
     return {"kind": "KubernetesManifest", "name": "raw", "cluster": "alpha", "manifests": list(objects)}
 
 
-async def opens(lab: Applications, text: str) -> str:
+async def opens(lab: Applications, text: str, verb: Verb = "Opens") -> str:
     await lab.backend.documents.apply(text, "lab.yaml")
-    return plan_summary((await lab.backend.plans.deployment("lab")).steps)["Opens"]
+    return plan_summary((await lab.backend.plans.deployment("lab")).steps)[verb]
 
 
 async def accepts(address: str, number: int) -> bool:
@@ -72,8 +72,15 @@ async def test_only_a_wider_scope_opens_something(lab: Applications) -> None:
 
 
 async def test_the_objects_of_a_manifest(lab: Applications) -> None:
-    assert await opens(lab, with_scope("internal", raw(SERVICE))) == "to everybody: Service raw at 7000/TCP"
-    await lab.deployed_as(with_scope("internal", raw(SERVICE)))
+    plain = with_scope("internal", raw(SERVICE))
+    assert await opens(lab, plain) == "nothing"
+    await lab.deployed_as(plain)
+    opened = json.loads(plain)
+    opened["components"][0]["gateways"]["open_ports"] = [{"port": 7000}]
+    assert await opens(lab, json.dumps(opened)) == "to everybody: Service default/raw at 7000/TCP"
+    await lab.deployed_as(json.dumps(opened))
+    assert await opens(lab, plain, "Closes") == "to everybody: Service default/raw at 7000/TCP"
+    await lab.deployed_as(plain)
     on_nodes = SERVICE | {"spec": SERVICE["spec"] | {"type": "NodePort"}}
     assert await opens(lab, with_scope("internal", raw(on_nodes))) == (
         "to everybody: Service raw at a node port for 7000/TCP"
@@ -92,7 +99,7 @@ async def test_gateways_that_begin_to_serve_the_load_balancers_of_a_cluster(lab:
     def with_gateways(**fields: object) -> str:
         return document(CLUSTER | {"gateways": CLUSTER["gateways"] | fields}, raw(balancer))
 
-    await lab.deployed_as(with_gateways(load_balancers=False))
+    await lab.deployed_as(with_gateways(load_balancers=False), "box")
     assert await opens(lab, with_gateways()) == "to everybody: Service kube-public/raw at 7000/TCP"
     await lab.deployed_as(with_gateways())
     assert await opens(lab, with_gateways(count=2)) == "nothing"

@@ -175,7 +175,12 @@ _HISTORY = (
     *("action lab/box restart-containers", "maintain lab", "rotate lab encryption-key", "read-only lab off"),
     *("simulator start", "simulator status", "simulator kinds", "simulator inject slow-machine lab/kube-9"),
     *("simulator faults", "simulator clear --all", "simulator load lab/alpha --nodes 1 --pods 1"),
-    *("simulator load lab/alpha --stop", "backup lab saved", "backups saved", "restore saved --yes"),
+    *(
+        "simulator load lab/alpha --stop",
+        "backup lab saved",
+        "backups saved",
+    ),
+    "restore saved --yes --accept-loss alpha",
     *("export lab exported", "abandon lab", "trash", "trash restore {id}", "abandon lab", "import exported"),
     *(
         "bundle lab bundled",

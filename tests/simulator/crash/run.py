@@ -12,6 +12,7 @@ import signal
 import sys
 from collections.abc import Callable, Coroutine, Generator, Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Any, cast
 
@@ -33,6 +34,7 @@ from core.environment.backups.restore_source import RestoreSource
 from core.environment.backups.snapshots import take_snapshots
 from core.store.journal import StepEvent
 from core.store.store import Store
+from tests.consent import consenting
 from tests.simulator.crash.points import Point, Where
 
 TURNS = "turns.json"
@@ -151,12 +153,12 @@ async def _restore(backend: Backend, environment: str, printer: Printer) -> bool
     async with backend.records.context(backend.records.deployed(environment)) as context:
         taken = await take_snapshots(context, "", lambda text, level="info": None)
     source = RestoreSource(environment, [path.name for path in taken])
-    return (await backend.restores.restore_from(source, printer)).good
+    return (await consenting(partial(backend.restores.restore_from, source, printer))).good
 
 
 async def _restore_volume(backend: Backend, choice: VolumeChoice, printer: Printer) -> bool:
     point = await backend.restores.volume_point(backend.store.home / BACKUP, known_passphrase(PASSPHRASE), choice)
-    return (await backend.restores.restore(point, printer)).good
+    return (await consenting(partial(backend.restores.restore, point, printer))).good
 
 
 def _point(step: str, where: str, turn: str = "0") -> Point:

@@ -101,6 +101,9 @@ async def test_its_claims_are_in_no_backup_but_its_backup_restores(shop: Lab, tm
     assert (await shop.deploy(GUEST.replace("ports:", claim))).good, shop.report.texts
     assert [(data.name, data.saved) for data in (await shop.component("store")).data] == [("stock", None)]
     file, passphrase = tmp_path / "shop.backup", known_passphrase("open sesame")
+    with pytest.raises(Trouble, match=r'`backup_exemptions: \["store/stock"\]`'):
+        await shop.backend.transfer.backup("shop", tmp_path / "lacking", passphrase, lambda text, level="info": None)
+    assert (await shop.deploy(f"{GUEST.replace('ports:', claim)}backup_exemptions: [store]\n")).good
     await shop.backend.transfer.backup("shop", file, passphrase, lambda text, level="info": None)
     await shop.backend.runs.abandon("shop")
     point = await shop.backend.restores.restore_point(file, passphrase)

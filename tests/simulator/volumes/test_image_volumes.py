@@ -118,7 +118,8 @@ async def test_a_new_application_runs_with_the_line_that_its_refusal_prints(lab:
     assert not (await lab.deploy(everywhere(database(kind)))).good
     assert await lab.uids(kind) == set()
     line = next(line for text in lab.report.texts for line in text.splitlines() if f"{{kind: {kind}" in line)
-    await lab.deployed_as(everywhere(database(kind, volumes=yaml.safe_load(line))))
+    renamed = ("alpha/default/new:unused", "box/new:unused")
+    await lab.deployed_as(everywhere(database(kind, volumes=yaml.safe_load(line))), *renamed)
     await write(lab, kind)
     assert await unsaved(lab) == []
     assert (await lab.act(kind, "recreate-pod")).good and (await lab.act("box", "recreate-containers")).good
@@ -177,7 +178,8 @@ async def test_removing_an_application_or_calling_its_data_temporary_is_a_loss(l
     await lab.backend.documents.apply(everywhere(above("below"), above("idle"), temporary), "lab.yaml")
     losses = {loss["name"] for step in await lab.plan() for loss in step["losses"]}
     assert losses == {f"{site}/{name}:{DATA}" for site in ("alpha", "box") for name in ("bare", "cache")}
-    assert not (await lab.deploy()).good
+    with pytest.raises(NotAccepted):
+        await lab.deploy()
     assert (await has_rows(lab, "bare"), await has_rows(lab, "cache")) == ((True, True),) * 2
 
 
@@ -220,6 +222,7 @@ async def test_the_drain_of_an_upgrade_loses_nothing(lab: Applications) -> None:
     await lab.backend.documents.apply(cluster("1.37", above("inside"), database("outside")), "lab.yaml")
     losses = {(step["phase"], loss["name"]) for step in await lab.plan() for loss in step["losses"]}
     assert losses == {("turn", f"alpha/outside:{DATA}")}
-    assert not (await lab.deploy()).good
+    with pytest.raises(NotAccepted):
+        await lab.deploy()
     await lab.deployed_as(cluster("1.37", above("inside"), database("outside", DATA)))
     assert [await in_pod(lab, f"id={name}", f"cat {DATA}/table") for name in ("inside", "outside")] == ["rows\n"] * 2

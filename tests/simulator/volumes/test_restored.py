@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import asyncio
+from functools import partial
 
 from core.cluster.volumes.local import local_volumes
 from core.environment.backups.restore_source import RestoreSource
 from core.environment.backups.snapshots import take_snapshots
 from core.kube.client import paths
+from tests.consent import consenting
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, application, document, pod
 from tests.simulator.lab import PATIENCE
@@ -30,7 +32,7 @@ async def node_of(lab: Applications, claim: str) -> str:
 async def restore(lab: Applications) -> str:
     """Go back to the first snapshot; returns the report."""
     lab.report.texts.clear()
-    outcome = await lab.backend.restores.restore_from(RestoreSource("lab", SNAPSHOTS), lab.report)
+    outcome = await consenting(partial(lab.backend.restores.restore_from, RestoreSource("lab", SNAPSHOTS), lab.report))
     assert outcome.good, "\n".join(lab.report.texts)
     return "\n".join(lab.report.texts)
 
