@@ -6,6 +6,7 @@ import asyncio
 import json
 import time
 from collections.abc import AsyncIterator
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -18,6 +19,7 @@ from core.cluster.agent.gondolier_acme.settings import RECORDS, SECRETS
 from core.kube.client.api import Cluster
 from core.simulator.machine.machine import Machine
 from core.simulator.world import World
+from tests.consent import consenting
 from tests.simulator.inventory_lab import InventoryLab, use_fake_artifacts
 from tests.simulator.keys import Keys
 from tests.simulator.lab import Lab, is_ready
@@ -95,7 +97,7 @@ async def test_the_home_brings_back_a_certificate_that_is_newer_than_the_snapsho
     async with Cluster(yaml.safe_load(await lab.backend.kubeconfigs.text("site", "alpha")), "alpha") as cluster:
         await cluster.patch(RECORDS, secret_patch({certificate_name(str(ACME["directory"]), HOST): record}))
         point = await lab.backend.restores.restore_point(snapshot, lambda: asyncio.sleep(0, ""))
-        assert (await lab.backend.restores.restore(point, lab.report)).good, lab.report.texts
+        assert (await consenting(partial(lab.backend.restores.restore, point, lab.report))).good, lab.report.texts
         while secret_value(await cluster.get(f"{SECRETS}/{HOST}"), "tls.crt") != b"newer":
             await asyncio.sleep(0.1)
 

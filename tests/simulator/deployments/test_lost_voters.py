@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 import pytest
 
 from core.api.home.prompts import known_passphrase
 from core.cluster.nodes.fence import fenced_hosts
+from tests.consent import consenting
 from tests.simulator.deployments.inventory_site import Site, site
 from tests.simulator.volumes.container_shell import in_pod
 
@@ -30,7 +32,7 @@ async def test_another_home_keeps_the_machine_that_is_left_and_shuts_out_the_los
     site.lab = lab = site.inventory_lab.home("new")
     await lab.backend.documents.apply(site.document(), "site.yaml")
     point = replace(await lab.backend.restores.restore_point(file, passphrase), onto_draft=True)
-    outcome = await lab.backend.restores.restore(point, lab.report)
+    outcome = await consenting(partial(lab.backend.restores.restore, point, lab.report))
 
     assert outcome.good, "\n".join([*lab.report.texts, outcome.message])
     await site.check()

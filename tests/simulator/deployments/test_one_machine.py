@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import AsyncIterator
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -10,6 +11,7 @@ import pytest
 from core.api.home.maintenance import Retention
 from core.store.store import Store
 from core.support.errors import Refusal
+from tests.consent import consenting
 from tests.simulator.admin_lab import AdminLab
 from tests.simulator.applications.documents import CLUSTER, application, document, pod
 from tests.simulator.deployments.due_certificates import make_due
@@ -37,7 +39,7 @@ async def test_a_restore_gives_a_new_machine_its_settings(lab: AdminLab) -> None
     await lab.inject("machine-vanished", "kube-1")
 
     point = await lab.backend.restores.restore_point(snapshot, no_passphrase)
-    assert (await lab.backend.restores.restore(point, lab.report)).good, lab.report.texts
+    assert (await consenting(partial(lab.backend.restores.restore, point, lab.report))).good, lab.report.texts
     assert await (await lab.link("kube-1")).read("/etc/site") == b"x"
     assert await lab.plan() == []
 

@@ -8,7 +8,7 @@ from typing import Any
 JSON = dict[str, Any]
 Port = tuple[str, int, str]
 
-OPEN_PORTS = ["53/UDP", *(f"{port}/TCP" for port in range(1, 65536))]
+OPEN_PORTS = ["53/UDP", "81/UDP", *(f"{port}/TCP" for port in range(1, 65536))]
 
 
 def service(
