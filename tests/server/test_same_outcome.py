@@ -17,7 +17,7 @@ from tests.simulator.applications.documents import CLUSTER, document, host, pod
 from tests.simulator.home import Home
 from tests.simulator.lab import deployed
 from tests.simulator.terminal import on_terminal
-from tests.simulator.volumes.one_volume import with_claim
+from tests.simulator.volumes.one_volume import shell, with_claim, with_lab
 from tests.unit.cli.walking import COMMANDS
 
 ALPHA = CLUSTER | {"gateways": {"count": 0}, "network": "flannel"}
@@ -116,6 +116,7 @@ def front(request: pytest.FixtureRequest, tmp_path: Path, monkeypatch: pytest.Mo
 
 @pytest.mark.timeout(900)
 def test_only_the_words_of_a_command_decide(front: Front) -> None:
+    with_lab(front.owner.path, partial(shell, place="box/store", script="echo rows > /data/f"))
     for command in HISTORY:
         before, trashed = front.runs(), answer(front.user, "trash")[0]["id"] if "{" in command.line else ""
         output = front.run(command.line.format(trashed=trashed), command.status)
