@@ -141,8 +141,9 @@ async def preflight(context: EnvironmentContext) -> None:
     missing = [spec for spec in context.machine_specs() if spec.name not in context.machines.keys() - replaced]
     obstacles, others = list[Obstacle](), dict[str, str]()
     creates = context.as_installed is None or context.as_installed.rebuild
+    further = [spec for spec in missing if context.cloud.keeps_machines or spec.name not in context.assumed_gone]
     try:
-        obstacles = await context.cloud.preflight(missing) if missing and creates else []
+        obstacles = await context.cloud.preflight(further) if further and creates else []
     except AlreadyOwned as taken:
         others = taken.owners
     refuse_foreign_machines(context, others)

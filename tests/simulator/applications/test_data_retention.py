@@ -46,7 +46,7 @@ async def test_a_renamed_application_or_docker_host_keeps_volume_and_password(la
         text = document(CLUSTER, host(*database("", name)["applications"]) | {"name": box})
         await lab.backend.documents.apply(text, "lab.yaml")
         assert not [loss for step in await lab.plan() for loss in step["losses"] if loss["kind"] == "volume"]
-        await lab.deployed_as(text)
+        await lab.deployed_as(text, "box")
         await in_container(lab, name, f"echo {box}/{name} >> /data/visits", box)
         variables = (await in_container(lab, name, "env", box)).splitlines()
         seen += [variable for variable in variables if variable.startswith("PASSWORD=")]

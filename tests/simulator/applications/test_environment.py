@@ -48,7 +48,7 @@ async def test_an_unready_application_reports_its_log_without_secrets(
     monkeypatch.setenv("LAB_WORD", "open-sesame")
     words = ["sh", "-c", "echo open-sesame is not my password; exit 1"]
     bad = application("new", image="busybox:1.36", command=words, env={"WORD": secret})
-    outcome = await lab.deploy(document(host(ONE, bad)))
+    outcome = await lab.deploy(document(host(ONE, bad)), "bax")
     assert not outcome.good
     assert "application new is not ready" in outcome.message
     assert "new: [hidden] is not my password" in outcome.message

@@ -141,7 +141,8 @@ async def test_a_container_with_a_shared_volume_is_replaced_beside_the_old_one(l
 
 async def test_a_pod_stays_on_the_node_with_its_host_path(lab: Applications) -> None:
     """The scheduler would choose the new worker, which is idle."""
-    await lab.deployed_as(document(CLUSTER, writer("files", FOLDER), pod("busy", application("web"), replicas=3)))
+    busy = pod("busy", application("web"), replicas=3)
+    await lab.deployed_as(document(CLUSTER, writer("files", FOLDER), busy), "box")
     larger = CLUSTER | {"workers": {"count": 2, "max": 2}}
     await lab.deployed_as(document(larger, writer("files", FOLDER), pod("busy", application("web"), replicas=3)))
     assert (await lab.act("files", "recreate-pod")).good

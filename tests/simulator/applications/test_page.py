@@ -202,6 +202,7 @@ async def test_a_key_restores_only_its_data(lab: Applications, component: str) -
     async with page_of(lab, component) as guide:
         await guide.act("restore-data", "B")
         await after(guide, f"Restore {DATA[component]}", *PASSPHRASE, "enter")
+        await after(guide, "Type each name", *DATA[component], "enter")
         await after(guide, "Type lab to confirm", *"lab", "enter")
         await guide.see("the run", "● succeeded", "restore")
     assert {each: await rows(lab, each) for each in LINES} == dict.fromkeys(LINES, "spoilt") | {component: "saved"}

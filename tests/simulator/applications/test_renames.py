@@ -71,6 +71,6 @@ async def test_a_roll_back_leads_across_the_rename_and_keeps_the_new_name(lab: A
 
 
 async def test_without_a_volume_the_image_is_pulled_before_the_old_name_goes(lab: Applications) -> None:
-    await lab.deployed_as(shop("store", "1", volumes={}))
+    await lab.deployed_as(shop("store", "1", volumes={}), "alpha/default/ledger:unused", "box/ledger:unused")
     assert not (await lab.deploy(shop("web", "no-such", volumes={}))).good
     assert await state(lab) == {("store", "1", "one")}

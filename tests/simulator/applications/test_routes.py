@@ -129,7 +129,9 @@ async def test_a_chosen_number_is_planned_served_and_taken_from_nobody(lab: Appl
 
 
 async def test_names_paths_and_redirections_are_served_with_certificates(lab: Applications) -> None:
-    await lab.deployed_as(document(CLUSTER, pod("old", application("old", port(80) | {"host": "old.example.org"}))))
+    await lab.deployed_as(
+        document(CLUSTER, pod("old", application("old", port(80) | {"host": "old.example.org"}))), "box"
+    )
     assert "<h1>old</h1>" in (await visit(lab, "http://old.example.org/"))[1]
     text = document(SECURE, pod("web", SITE), pod("back", API))
     await lab.backend.documents.apply(text, "lab.yaml")

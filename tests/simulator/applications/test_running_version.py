@@ -54,7 +54,7 @@ async def test_writes_after_a_killed_roll_back_need_consent_again(lab: Applicati
     await lab.deployed_as(shop("2"))
     await asyncio.to_thread(kill_roll_back, Home(lab.home), "db", "pulling example.org/db:1")
     await write(lab, "later")
-    assert f"--accept-loss {LOSSES['db']}" in await run(lab, "deploy", "lab", status=1)
+    assert f"--accept-loss {LOSSES['db']}" in await run(lab, "deploy", "lab", status=4)
     assert (await state(lab))[0] == ("2", "later")
     await run(lab, "deploy", "lab", "--accept-loss", LOSSES["db"])
     assert (await state(lab))[0] == ("1", "one")

@@ -26,7 +26,7 @@ SHOP = manifest(
 ) | {"cluster": "alpha"}
 
 DOCUMENT = document(
-    CLUSTER,
+    CLUSTER | {"gateways": CLUSTER["gateways"] | {"open_ports": [{"port": 8082}]}},
     pod("web", application("site", port(8081), image="boat:1", probe={"kind": "http", "port": 8081, "period": 1})),
     pod("db", application("sql", port(5432, "internal"), image="boat:1")),
     pod("quiet", application("site", port(8083) | {"check": False}, image="boat:1")),

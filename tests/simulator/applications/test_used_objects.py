@@ -23,9 +23,8 @@ def settings(name: str) -> Object:
 
 
 def declare(*objects: Object, name: str = "raw") -> str:
-    return document(
-        CLUSTER, {"kind": "KubernetesManifest", "name": name, "cluster": "alpha", "manifests": list(objects)}
-    )
+    fields = {"name": name, "cluster": "alpha", "wait": False, "manifests": list(objects)}
+    return document(CLUSTER, {"kind": "KubernetesManifest"} | fields)
 
 
 def site(generated: str, image: str = "nginx:1.29", name: str = "raw") -> str:

@@ -52,9 +52,9 @@ class Site:
         document["components"].append(LEDGER)
         return json.dumps(document)
 
-    async def deploy(self) -> None:
+    async def deploy(self, *accepted: str) -> None:
         """Deploy the inventory as it is now; afterwards everything is well, and nothing is left to do."""
-        outcome = await self.lab.deploy(self.document())
+        outcome = await self.lab.deploy(self.document(), *accepted)
         assert outcome.good, "\n".join([*self.lab.report.texts, outcome.message])
         await self.check()
 

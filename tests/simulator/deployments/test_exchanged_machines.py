@@ -86,7 +86,7 @@ async def test_the_claim_of_a_dead_worker_is_named_and_starts_empty_on_its_succe
     await site.inventory_lab.world.power_off(old, orderly=False)
     await site.add("six", "kube-2")
     assert [loss["name"] for step in await _planned(site) for loss in step["losses"]] == ["alpha/default/ledger"]
-    await site.deploy()
+    await site.deploy("alpha/default/ledger")
     assert await in_pod(site.lab, "id=db", "ls /data") == ""
     assert "claim default/ledger lost its data" in (await site.lab.condition("VolumesIntact"))[1]
 
@@ -100,7 +100,7 @@ async def test_a_dead_worker_leaves_without_a_successor_and_its_old_data_does_no
     await site.inventory_lab.world.power_off(old, orderly=False)
     site.workers = {"count": 1, "max": 4, "without": ["kube-2"]}
     assert [loss["name"] for step in await _planned(site) for loss in step["losses"]] == ["alpha/default/ledger"]
-    await site.deploy()
+    await site.deploy("alpha/default/ledger")
     assert old.address in site.hosts["seven"][0].files.text("/etc/gondolier/nftables/fence.nft")
     assert await in_pod(site.lab, "id=db", "ls /data; echo new > /data/rows") == ""
 

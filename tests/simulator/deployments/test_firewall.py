@@ -39,11 +39,9 @@ def table(site: Site, host: str) -> str:
     return site.hosts[host][0].files.text(table_path(NAME))
 
 
-async def test_the_plan_names_what_stays_open_and_each_role_gets_its_ports(site: Site) -> None:
+async def test_the_plan_names_what_opens_and_each_role_gets_its_ports(site: Site) -> None:
     opened, warnings = await deploy(site, firewall=FIREWALL)
     assert opened == {
-        ("SSH", SSH_PORT, "anywhere"),
-        ("the Kubernetes API", 6443, "environment", OFFICE),
         ("firewall.ports", 8082, "environment", OFFICE),
         ("shop/main", 8080, "anywhere"),
         ("shop/main", 8081, "environment"),
@@ -68,6 +66,6 @@ async def test_a_machine_is_admitted_when_it_joins_and_shut_out_when_it_has_left
 async def test_wider_and_narrower_rules_and_their_removal_are_in_the_plan(site: Site) -> None:
     opened, _ = await deploy(site, firewall={"api": [OFFICE], "cloud": [OFFICE], "ssh": [OFFICE]})
     assert opened == {("shop/main", 8081, OFFICE), ("shop/main", 8082, "anywhere")}
-    opened, _ = await deploy(site)
+    opened, _ = await deploy(site, firewall=False)
     assert opened == {("every port of alpha", None, "anywhere")}
     assert not any(table(site, host) for host in site.hosts)

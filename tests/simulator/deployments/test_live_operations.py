@@ -9,6 +9,7 @@ import sys
 from collections.abc import AsyncIterator
 from contextlib import aclosing
 from pathlib import Path
+from typing import Any
 
 import pytest
 import yaml
@@ -163,7 +164,8 @@ async def test_logs_of_a_container_can_be_read(lab: Lab) -> None:
 
 async def test_a_port_conflict_affects_only_the_second_service(lab: Lab) -> None:
     port = next(entry.port for entry in await lab.backend.environments.endpoints("lab") if entry.scope == "public")
-    late = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "late", "namespace": "default"}}
+    late: dict[str, Any] = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "late", "namespace": "default"}}
+    late["metadata"]["annotations"] = {"gondolier.io/publish": str(port)}
     async with Cluster(yaml.safe_load(await lab.backend.kubeconfigs.text("lab", "alpha")), "alpha") as cluster:
         await cluster.apply(late | {"spec": {"selector": {"app": "late"}, "ports": [{"port": port}]}})
         message = f"service default/late is not published: {port}/TCP is already published for default/web-site"

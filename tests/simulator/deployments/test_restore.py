@@ -152,7 +152,10 @@ async def lose(home: Path, *names: str) -> tuple[str, str]:
         for name in names:
             await lab.inject("machine-vanished", name)
         output = (await lab.condition("EtcdHealthy"))[1]
-        outcome = await lab.deploy()
+        try:
+            outcome = await lab.deploy()
+        except Refusal as refusal:
+            return output, str(refusal)
         assert not outcome.good
         return output, outcome.message
 

@@ -61,16 +61,3 @@ async def test_logins_come_change_and_go_with_a_restart_of_the_kubelets_alone(
         assert files.text(LOGINS).count(password) == len(declared)
         assert "hunter" not in f"{changes} {ada.report.texts}"
     assert files.text(BY_HAND) == "mine"
-
-
-async def test_the_plan_warns_once_of_each_port_of_scope_cloud(inventory: InventoryLab) -> None:
-    machines, ada = await inventory.machines(*NODES, "box"), inventory.home("ada")
-    site = application("site", {"port": 80, "scope": "cloud"}, {"port": 81, "scope": "public"}, {"port": 82})
-    document = json.loads(inventory.document(machines))
-    document["components"] += [
-        pod("web", site),
-        {"kind": "DockerStandaloneHost", "name": "box", "applications": [site]},
-    ]
-    await ada.backend.documents.apply(json.dumps(document), "site.yaml")
-    warnings = sorted(text for step in await ada.plan() for text in step["advice"] if "cannot enforce" in text)
-    assert [(text.split()[0], "80/TCP" in text) for text in warnings] == [("box/site:", True), ("web/site:", True)]

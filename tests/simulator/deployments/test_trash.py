@@ -38,15 +38,15 @@ async def secrets(lab: Lab) -> set[str]:
         }
 
 
-async def deploy(lab: Lab, text: str | None = None) -> None:
-    outcome = await lab.deploy(text)
+async def deploy(lab: Lab, text: str | None = None, *accepted: str) -> None:
+    outcome = await lab.deploy(text, *accepted)
     assert outcome.good, "\n".join([*lab.report.texts, outcome.message])
 
 
 async def test_a_removed_cluster_comes_back_and_is_not_mixed_up_with_a_new_one(lab: Lab) -> None:
     assert (await lab.backend.maintenance.maintain("lab", Lines(), Retention())).good
     await write_secret(lab, "after-the-night")
-    await deploy(lab, CUT)
+    await deploy(lab, CUT, "alpha")
     (entry,) = await lab.backend.trash.entries()
     assert (entry.cluster, entry.reason, len(entry.snapshots)) == ("alpha", "removed", 2)
     assert any(f"gondolier trash restore {entry.id}" in text for text in lab.report.texts)
@@ -58,7 +58,7 @@ async def test_a_removed_cluster_comes_back_and_is_not_mixed_up_with_a_new_one(l
         await lab.backend.trash.restore(entry.id)
     assert keys == {name: path.read_bytes() for name, path in files_below(lab.home / "keys").items()}
 
-    await deploy(lab, CUT)
+    await deploy(lab, CUT, "alpha")
     assert "`gondolier deploy lab`" in await lab.backend.trash.restore(entry.id)
     await deploy(lab)
     assert await secrets(lab) == {"after-the-night"}
@@ -72,7 +72,7 @@ async def test_a_cluster_that_gives_no_last_snapshot_comes_back_from_one_under_a
     max(files_below(lab.home / "snapshots").values()).unlink()
     for machine in await lab.machines():
         await lab.inject("machine-vanished", machine)
-    await deploy(lab, CUT)
+    await deploy(lab, CUT, "alpha")
     assert any("cannot take a last snapshot" in text for text in lab.report.texts)
     await lab.clear()
     await lab.backend.trash.restore((await lab.backend.trash.entries())[0].id)

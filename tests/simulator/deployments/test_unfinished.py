@@ -152,6 +152,6 @@ async def test_a_forced_drain_names_the_pods_that_it_deletes(lab: AdminLab) -> N
         await api.create(PODS, {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "bare"}, "spec": pod_spec()})
     await lab.backend.documents.apply(document("1.36", workers=1, drain="{force: true}"), "lab.yaml")
     assert "alpha/default/pod/bare" in str(await lab.plan())
-    assert (await lab.deploy()).good, lab.report.texts
+    assert (await lab.deploy(None, "alpha/default/pod/bare")).good, lab.report.texts
     assert await kubelets(lab) == dict.fromkeys(("kube-1", "kube-2", "gateway-1"), NEW)
     assert (await lab.condition("VersionsMatch"))[0] == "True"
