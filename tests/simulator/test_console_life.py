@@ -33,6 +33,7 @@ async def test_a_backup_is_verified_and_restored_and_a_rotation_outlives_the_con
         await guide.press("down", "v")
         await after(guide, "snapshot  verified", "up", "R")
         await after(guide, "Undo an upgrade", *PASSPHRASE, "enter")
+        await after(guide, "Type each name", *"alpha", "enter")
         await after(guide, "Restore lab?", *"lab", "enter")
         await after(guide, "Deployment 2 of lab")
         await after(guide, "Restore lab: finished")

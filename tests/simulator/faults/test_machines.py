@@ -6,13 +6,16 @@ import asyncio
 from datetime import timedelta
 from pathlib import Path
 from typing import Any
+from unittest.mock import patch
 
 import pytest
 
+from core.backend.runs.consent import obtain_consent
 from core.cluster.nodes import registration
 from core.cluster.spec import pki
 from core.cluster.spec.certificates import ADMINISTRATORS
 from core.cluster.spec.pki import Leaf, Pki
+from core.engine.consent import Consent
 from core.kube.client import paths
 from core.simulator.client import Client
 from core.simulator.messages import MachineStatus
@@ -104,8 +107,13 @@ async def test_a_slow_machine_keeps_its_place_in_the_update_order(lab: AdminLab)
 
 
 async def test_an_api_that_is_away_for_a_while_is_waited_for_before_a_node_leaves(lab: AdminLab) -> None:
-    await lab.inject("api-away", "kube-1", duration=1.5)
-    outcome = await lab.act("alpha", "scale-workers-down")
+    async def and_lose_the_api(*arguments: Any) -> Consent:
+        consent = await obtain_consent(*arguments)
+        await lab.inject("api-away", "kube-1", duration=1.5)
+        return consent
+
+    with patch("core.backend.runs.foreground.obtain_consent", and_lose_the_api):
+        outcome = await lab.act("alpha", "scale-workers-down")
     assert outcome.good, outcome.message
     leaving = [text for text in lab.report.texts if text.startswith(("draining kube-3", "machine kube-3 released"))]
     assert [text.split()[0] for text in leaving] == ["draining", "machine"]

@@ -20,7 +20,7 @@ from core.model.schema.components import MODELS
 from core.simulator.client import Client
 from core.store.store import Store
 from core.support.errors import Refusal
-from tests.consent import accepting_async
+from tests.consent import accepting, accepting_async
 from tests.releases import Operator, Part, isolate_helm, needs_helm
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, application, document, pod, to
@@ -92,7 +92,7 @@ async def operator(lab: Applications, folder: Path) -> Operator:
 
 
 async def command(lab: Applications, *words: str, status: int = 0) -> str:
-    return await asyncio.to_thread(Home(lab.home).run, *words, status=status)
+    return await asyncio.to_thread(accepting, Home(lab.home).run, *words, status=status)
 
 
 async def states(lab: Applications) -> dict[str, object]:

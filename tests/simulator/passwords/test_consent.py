@@ -28,7 +28,7 @@ def test_a_password_that_cannot_be_changed(home: Path) -> None:
     shop.set_password(THIRD)
     shop = shop.but(db={"image": "mongo:8.1"})
     assert shop.losses() == losses
-    assert "only into an empty folder" in shop.up(code=1)
+    assert "only into an empty folder" in shop.up(code=4)
     assert [shop.see(place, f"printenv {MONGO.variable}") for place in ("db", "box/db")] == [[FIRST]] * 2
     shop.up(*losses)
     assert shop.plan() == []
@@ -47,7 +47,7 @@ def test_a_former_password_in_a_url_and_data_that_is_left_behind(home: Path) -> 
     assert shop.but(db={"volumes": {POSTGRES.directory: {"kind": "temporary"}}}).losses() == names("unused")
     renamed = shop.but(db={"name": "sql"}, claim="other")
     assert renamed.losses() == names("unused")
-    renamed.up(code=1)
+    renamed.up(code=4)
     assert shop.logins() == [FIRST] * 2
     renamed.up(*names("unused"))
     assert renamed.plan() == []
@@ -64,7 +64,7 @@ def test_a_database_that_accepts_no_known_password(home: Path) -> None:
     set_by_hand(shop, MARIADB, THIRD)
     shop.set_password(SECOND)
     assert shop.losses() == names(MARIADB.variable)
-    assert "accepts no password that is known here" in shop.up(code=1)
+    assert "accepts no password that is known here" in shop.up(code=4)
     shop.up(*names(MARIADB.variable))
     assert shop.plan() == []
 
@@ -107,7 +107,7 @@ def test_a_roll_back_of_a_client_to_the_file_with_a_former_password(home: Path) 
 def test_a_password_that_was_set_by_hand(home: Path) -> None:
     shop = deployed(home, POSTGRES)
     set_by_hand(shop, POSTGRES, THIRD)
-    assert "is not the document's" in shop.up(code=1)
+    assert "is not the document's" in shop.up(code=4)
     assert shop.logins() == [f"{FIRST} is denied"] * 2
     shop.up(*names(POSTGRES.variable))
     assert shop.logins() == [FIRST] * 2

@@ -77,8 +77,8 @@ def status(home: Path) -> Any:
 def test_maintain_keeps_backups_that_open(home: Path, shelf: Path) -> None:
     in_both(home, "echo saved > /data/f")
     assert ", with 2 volumes" in run(home, "maintain", "lab", "--to", shelf, "--volumes")
-    run(home, "maintain", "lab", "--to", shelf)
-    assert "1 old one deleted" in run(home, "maintain", "lab", "--to", shelf, "--keep", "1").partition("backup:")[2]
+    run(home, *(small := ("maintain", "lab", "--to", shelf, "--no-volumes")))
+    assert "1 old one deleted" in run(home, *small, "--keep", "1").partition("backup:")[2]
     listed = json.loads(run(home, "backups", shelf, "--verify", "--json"))
     assert [(row["clusters"], row["volumes"]) for row in listed] == [(["alpha"], 0), (["alpha"], 2)]
     assert_settled(home)
@@ -98,6 +98,8 @@ async def test_writers_are_found_and_a_cinder_claim_is_named(lab: Applications) 
             await asyncio.sleep(0.05)
         chosen = await choose_contents(context, "", lambda text, level="info": messages.append(text), with_volumes=True)
         users = await consumers_of(context, [data.volume for data in chosen.saved])
+        for path in (f"{claims}/photos", "/api/v1/persistentvolumes/disk"):
+            await api.delete(path)
     assert {volume.path: ids for volume, ids in users.items()} == {
         "alpha/default/ledger": await lab.uids("db"),
         "box/ledger": {(await lab.container("store"))["Id"]},
@@ -127,11 +129,7 @@ def backup(shelf: Path) -> Path:
     return min(shelf.iterdir())
 
 
-def test_a_protected_environment_keeps_its_data_until_the_loss_is_accepted(
-    home: Path, backup: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    for module in ("runs.consent", "maintenance.restores"):
-        monkeypatch.setattr(f"core.backend.{module}.is_protected", lambda store, environment: True)
+def test_the_data_stays_until_its_loss_is_accepted(home: Path, backup: Path) -> None:
     assert "--accept-loss box/ledger" in run(home, "restore", backup, "--yes", "--accept-loss", "alpha", code=4)
 
 
@@ -190,7 +188,7 @@ def test_a_host_that_vanishes_with_unpacked_volumes_loses_them_until_the_next_re
         accepting(run, home, "restore", tmp_path / "box.backup", "--yes", code=1)
     asyncio.run(Client(home).request("delete", bool, environment="lab", name="box"))
     assert "--accept-loss box/ledger" in run(home, "plan", "lab")
-    assert "volume box/ledger starts empty\n" in run(home, "deploy", "lab")
+    assert "volume box/ledger starts empty\n" in run(home, "deploy", "lab", "--accept-loss", "box/ledger")
     assert "volume ledger lost its data" in str(status(home))
 
     asyncio.run(Client(home).request("delete", bool, environment="lab", name="box"))

@@ -110,7 +110,7 @@ def test_a_local_volume_is_saved_and_others_are_named_with_the_reason(site: Oper
     exemptions = ["alpha/default/disk", "alpha/default/photos"]
     for words in (("backup", "lab", str(tmp_path / "lacking")), ("maintain", "lab", "--to", str(tmp_path))):
         assert f"`backup_exemptions: {json.dumps(exemptions)}`" in site.run(*words, status=1)
-    assert "the backups lack claim" in site.run("status", "lab", "--check", status=1)
+    assert "the backups lack claim" in site.run("status", "lab", "--check", status=7)
     site.deploy(json.dumps(json.loads(DOCUMENT) | {"backup_exemptions": exemptions}))
     output = site.run("backup", "lab", str(tmp_path / "file"), "--json")
     result = json.loads(output[output.index("{") :])
@@ -153,7 +153,7 @@ def test_files_with_only_keys_are_not_verified_and_displace_nothing(site: Operat
         with Store(site.path) as store:
             return last.backup, last_verified(store, "lab")
 
-    nightly = ("maintain", "lab", "--to", str(tmp_path), "--keep", "2")
+    nightly = ("maintain", "lab", "--to", str(tmp_path), "--keep", "2", "--no-volumes")
     site.run(*nightly)
     site.run(*nightly)
     good, before = set(tmp_path.iterdir()), times()

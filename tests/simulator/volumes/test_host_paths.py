@@ -23,7 +23,7 @@ def declared(workers: Part, hostname: str = "dock") -> str:
     cluster = CLUSTER | {"network": "flannel", "workers": workers | {"max": 3}, "gateways": {"count": 0}}
     box = host(application("store", volumes=VOLUMES)) | {"hostname": hostname}
     parts = document(cluster, pod("files", application("main", volumes=UPLOADS)), box)
-    return json.dumps(json.loads(parts) | {"protected": True})
+    return json.dumps(json.loads(parts) | {"protected": True, "backup_exemptions": [f"box/{hostname}:/srv/app.db"]})
 
 
 def allow_all_paths(home: Operated) -> None:

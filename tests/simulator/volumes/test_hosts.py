@@ -100,7 +100,7 @@ async def test_the_volumes_of_a_vanished_machine_are_named(lab: Applications) ->
     await lab.inject("machine-vanished", name)
     assert "does not exist; deploy" in (await lab.condition("Ready", "box"))[1]
     assert await losses(lab, named(name)) == ["box/ledger", "box/log"]
-    await lab.deployed_as(named(name))
+    await lab.deployed_as(named(name), "box/ledger", "box/log")
     assert "volume box/ledger starts empty" in lab.report.texts
     assert "volume ledger lost its data" in (await lab.condition("VolumesIntact", "box"))[1]
 
@@ -137,6 +137,6 @@ async def test_another_machine_of_the_inventory_gets_the_volumes_and_dies(
     await inventory_lab.world.power_off(second, orderly=False)
     declared["provider"]["machines"] = json.loads(inventory_lab.document([first]))["provider"]["machines"]
     assert await losses(lab, json.dumps(declared)) == ["box/ledger", "box/log"]
-    assert (await lab.deploy()).good, "\n".join(lab.report.texts)
+    assert (await lab.deploy(None, "box/ledger", "box/log")).good, "\n".join(lab.report.texts)
     assert "volume box/ledger falls back to the copy on box" in "\n".join(lab.report.texts)
     assert await in_container(lab, "db", READ) == WRITTEN

@@ -119,12 +119,9 @@ def test_a_wrong_name_changes_nothing(home: Path, words: str, code: int, text: s
     assert text in refusal(home, *words.split(), code=code)
 
 
-def test_protection_read_only_guardrails_and_space_come_first(home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    with monkeypatch.context() as patch:
-        for module in ("runs.consent", "maintenance.restores"):
-            patch.setattr(f"core.backend.{module}.is_protected", lambda store, environment: True)
-        assert "`--accept-loss box/stock`" in refusal(home, "--volume", "ledger", "--to", "lab/box/stock")
-        restore(home, "ledger", "--accept-loss", "alpha/default/ledger")
+def test_consent_read_only_guardrails_and_space_come_first(home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    assert "`--accept-loss box/stock`" in refusal(home, "--volume", "ledger", "--to", "lab/box/stock")
+    restore(home, "ledger", "--accept-loss", "alpha/default/ledger")
     with monkeypatch.context() as patch:
         patch.setattr(destination, "RESERVE", 1 << 50)
         assert "free up disk space" in refusal(home, "--volume", "ledger")

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from dataclasses import asdict, replace
 from functools import partial
 
-from core.cluster.agent.gondolier_backup.settings import FOLDER, NAME, PROGRAMS, RESTIC, SETTINGS, Settings
+from core.cluster.agent.gondolier_backup.settings import FOLDER, NAME, PROGRAMS, RESTIC, SETTINGS, Settings, is_exempt
 from core.cluster.daemons.duties import program_state
 from core.cluster.spec.blueprint import secret_file, unit_file
 from core.cluster.volumes.host_paths import host_data_paths
@@ -20,7 +20,7 @@ from core.environment.backups.rehearsals.declared import declared_applications
 from core.environment.backups.scheduled.keeping import provide_passwords
 from core.environment.backups.scheduled.repositories import backups_of, password_file, repository_of
 from core.environment.backups.scheduled.savers import Site, nodes_with_data, savers, sites_of
-from core.environment.backups.volume_index import Data, host_path_volume
+from core.environment.backups.volume_index import Data, Volume, host_path_volume
 from core.environment.context import EnvironmentContext, MachineOwner
 from core.environment.host_context import HostContext
 from core.machines.state import Binary, DesiredState, Directory, Unit, combine, stopped_units
@@ -92,7 +92,7 @@ def _settings(context: EnvironmentContext, site: Site, node: Node, host_paths: S
         days=backups.days,
         rehearse=backups.rehearse or "",
         host_paths={volume.name: volume.directory for volume in volumes},
-        exemptions=context.declared.backup_exemptions,
+        exemptions=_exemptions(context, volumes),
         claims=_docker_volumes(site),
         machines=tuple(other.name for other in nodes_with_data(site)),
         applications=declared_applications(site.host) if backups.rehearse and isinstance(site, HostContext) else None,
@@ -143,3 +143,9 @@ def _removal(site: Site, node: Node) -> Step:
 
     step = site.state_step(Phase.BACKUP_AGENT, f"end the scheduled backups of {node.name}", node, lambda: _WITHOUT)
     return replace(step, apply=apply)
+
+
+def _exemptions(context: EnvironmentContext, host_paths: Sequence[Volume]) -> tuple[str, ...]:
+    """A Docker host knows its host paths by names without the machine."""
+    declared = context.declared.backup_exemptions
+    return (*declared, *(f"{each.component}/{each.name}" for each in host_paths if is_exempt(each.path, declared)))
