@@ -33,10 +33,17 @@ async def planned_losses(context: EnvironmentContext) -> list[Loss]:
     if context.store.environments.require(context.name).document is None and not context.cloud.keeps_machines:
         return []
     try:
-        return unique_losses(loss for step in await planned_steps(context, plan_losses) for loss in step.losses)
+        losses = unique_losses(loss for step in await planned_steps(context, plan_losses) for loss in step.losses)
     finally:
         # The run that follows must see the machines that the plan assumed to be replaced.
         context.assumed_gone = frozenset()
+    return [loss for loss in losses if loss.kind != "unknown" or not _resumes(context)]
+
+
+def _resumes(context: EnvironmentContext) -> bool:
+    """Such a deployment may first have to start the API that can name a loss; each step still checks its own."""
+    latest = context.store.deployments.latest(context.name)
+    return context.acts_on is None and latest is not None and latest.state != "succeeded"
 
 
 async def observed_live_graph(records: Records, context: EnvironmentContext, place: str, action: str) -> Graph:
