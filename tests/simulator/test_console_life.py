@@ -61,6 +61,7 @@ async def test_a_lost_quorum_is_recovered(home: Home) -> None:
         await guide.select("lab", "alpha")
         await guide.act("recover", "ctrl+p")
         await guide.press(*"recover", "enter")
+        await after(guide, "Type each name", *"alpha", "enter")
         await after(guide, "Recover lab/alpha?", *"lab", "enter")
         await guide.see("the run's end", "Deployment 2 of lab", "● succeeded")
 

@@ -28,6 +28,7 @@ from core.api.home.backups import VolumeChoice
 from core.api.home.printer import Printer
 from core.api.home.prompts import known_passphrase
 from core.backend import Backend
+from core.engine.consent import Consent
 from core.engine.journal import Journal
 from core.engine.step import Change, Graph, Report, Step
 from core.environment.backups.restore_source import RestoreSource
@@ -138,7 +139,8 @@ async def _run(home: Path, environment: str, action: str) -> bool:
     with Store(home) as store:
         backend, printer = Backend(store), cast(Printer, _ErrorPrinter())
         if action == "deploy":
-            return (await backend.foreground.deploy(environment, printer)).good
+            deploy = partial(backend.foreground.deploy, environment, printer, ())
+            return (await consenting(lambda names: deploy(Consent(frozenset(names))))).good
         if action == "restore":
             return await _restore(backend, environment, printer)
         if action.startswith("--volume "):

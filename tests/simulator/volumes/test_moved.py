@@ -141,7 +141,7 @@ async def test_plan_report_and_condition_name_the_claims_of_a_vanished_machine(l
     assert await losses(lab) == ["alpha/default/ledger", "alpha/default/log"]
     status, message = await lab.condition("VolumesIntact")
     assert status == "False" and "claim default/ledger" in message
-    outcome = await lab.deploy()
+    outcome = await lab.deploy(None, "alpha/default/ledger", "alpha/default/log")
     assert outcome.good, "\n".join(lab.report.texts)
     assert [line for line in lab.report.texts if "alpha/default/ledger starts empty" in line]
     assert await in_pod(lab, "app=db", "ls /ledger") == ""
@@ -162,14 +162,15 @@ async def test_a_dead_worker_is_replaced_and_its_claims_start_empty(lab: Applica
     node = (await nodes(lab))["seed"]
     await lab.inject("connection-refused", node)
     lab.report.texts.clear()
-    replacing = asyncio.create_task(lab.act(f"alpha/{node}", "replace-node"))
+    accepted = ["alpha/default/data-queue-0", "alpha/default/seed"]
+    replacing = asyncio.create_task(lab.act(f"alpha/{node}", "replace-node", *accepted))
     # The fault goes by the name, so it would strike the successor, too.
     while not replacing.done() and f"machine {node} released" not in lab.report.texts:
         await asyncio.sleep(0.05)
     await lab.clear()
     assert (await replacing).good, "\n".join(lab.report.texts)
     lost = [line.split(": ")[1] for line in lab.report.texts if line.startswith("lost for good")]
-    assert sorted(lost) == ["alpha/default/data-queue-0", "alpha/default/seed"]
+    assert sorted(lost) == accepted
     assert await in_pod(lab, "app=queue", "ls /data") == ""
     assert await lab.plan() == []
 

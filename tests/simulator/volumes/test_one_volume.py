@@ -173,7 +173,7 @@ def test_a_deleted_claim_has_a_way_out(home: Path) -> None:
     assert "is being deleted" in refusal(home, "--volume", "default/pages")
     with_lab(home, delete_pods)
     assert "`gondolier deploy lab` creates it empty" in refusal(home, "--volume", "default/pages")
-    run(home, "deploy", "lab")
+    run(home, "deploy", "lab", "--accept-loss", "alpha/default/pages:deleted")
     output, _ = restore(home, "default/pages")
     assert see(home, "wiki")[0] == "saved-wiki" and "is lost" not in output
 

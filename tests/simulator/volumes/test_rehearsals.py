@@ -52,7 +52,7 @@ def health(home: Path) -> tuple[str, list[Any]]:
 
 
 def test_a_backup_without_volumes_is_refused(home: Path, shelf: Path) -> None:
-    run(home, "backup", "lab", shelf / "bare.backup")
+    run(home, "backup", "lab", shelf / "bare.backup", "--no-volumes")
     assert "no backup with volumes" in run(home, "backups", shelf, "--rehearse", code=4).output
     run(home, "backups", shelf, "--rehearse", "--verify", code=2)
 

@@ -79,7 +79,7 @@ async def test_a_rotation_does_not_wait_for_a_volume_that_it_leaves_to_a_deploym
     outcome = await crashing.backend.maintenance.rotate("lab", "", "encryption-key", Lines())
     assert not outcome.good
     assert volume.title in outcome.message and "`gondolier deploy lab`, then repeat" in outcome.message
-    assert (await crashing.deploy()).good, crashing.report.texts
+    assert (await crashing.deploy_consenting()).good, crashing.report.texts
     assert (await crashing.backend.maintenance.rotate("lab", "", "encryption-key", Lines())).good
 
 
@@ -90,7 +90,7 @@ async def test_a_rotation_does_not_hide_a_loss_behind_empty_directories(crashing
     outcome = await crashing.backend.maintenance.rotate("lab", "", "encryption-key", Lines())
     assert not outcome.good
     assert f"{node}: this new machine lacks the data of claim default/" in outcome.message
-    assert (await crashing.deploy()).good, crashing.report.texts
+    assert (await crashing.deploy_consenting()).good, crashing.report.texts
     assert any("lost for good: alpha/default/ledger" in text for text in crashing.report.texts)
     assert (await crashing.backend.maintenance.rotate("lab", "", "encryption-key", Lines())).good
 
@@ -102,9 +102,9 @@ async def test_a_deployment_that_cannot_record_a_loss_does_not_hide_it(
     await crashing.killed("deploy", Point("alpha/lost-data", "intended"))
     with monkeypatch.context() as patched:
         patched.setattr("core.cluster.volumes.binding.withdraw", AsyncMock(side_effect=Trouble("a webhook denies it")))
-        assert "a webhook denies it" in (await crashing.deploy()).message
+        assert "a webhook denies it" in (await crashing.deploy_consenting()).message
     assert not any(f"{node}: started kubelet" in text for text in crashing.report.texts)
-    assert (await crashing.deploy()).good, crashing.report.texts
+    assert (await crashing.deploy_consenting()).good, crashing.report.texts
     assert any("lost for good: alpha/default/ledger" in text for text in crashing.report.texts)
 
 

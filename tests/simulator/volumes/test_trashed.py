@@ -29,9 +29,6 @@ def test_the_command_after_trash_restore_finishes_in_a_protected_environment(tmp
         home.apply(HEAD % "true" + CLUSTER + POD)
         home.run("deploy", "lab")
         home.apply(HEAD % "true" + " []")
-        assert "Without a terminal this happens unasked, unless the environment is protected." in home.run(
-            "plan", "lab"
-        )
         home.run("deploy", "lab", "--accept-loss", "alpha")
 
         advice = home.run("trash", "restore", home.json("trash")[0]["id"])

@@ -46,6 +46,13 @@ def test_a_failure_and_its_end_are_told_once(world: World) -> None:
     assert "well again" in world.run(60)[0]
 
 
+def test_data_that_the_backups_lack_without_an_exemption_is_told(world: World) -> None:
+    annotate(world, omitted={"default/photos": "its data is with Cinder"})
+    assert world.run(600) == []
+    annotate(world, omitted={"default/photos": "its data is with Cinder"}, lacking=("default/photos",))
+    assert "worker: the backups lack default/photos" in world.run(600)[0]
+
+
 def test_a_service_that_has_stopped_becomes_late(world: World) -> None:
     annotate(world, due=world.now + 60)
     assert world.run(900) == []
