@@ -187,7 +187,7 @@ class TestCluster:
         site.firewall = {"api": [f"{OPERATOR}/32"], "ports": [limited]}
         site.declare_cluster(1)
         refusal = site.lab.run("deploy", "site", code=4)
-        assert "the firewall closes the port of python3" in refusal and site.lab.json("history", "site") == []
+        assert "the firewall closes port 8000 (python3)" in refusal and site.lab.json("history", "site") == []
         site.lab.run("deploy", "site", "--accept-loss", "alpha/kube-1:8000/TCP")
         assert promised(site.opened, NEIGHBOUR) == {("TCP", 22), ("TCP", 80), ("UDP", 5353)}
         site.check("one")
@@ -262,11 +262,11 @@ class TestMinimalDocument:
 
     def test_an_open_port_publishes_its_service(self, site: Site) -> None:
         report = site.lab.run("up", "--yes", self.declare(site, ", open_ports: [{port: 8081}]"))
-        assert "8081/TCP" in report.partition("Opens")[2].splitlines()[0]
+        assert "opens Service default/plain at 8081/TCP to everybody" in report
         eventually(partial(site.judge.host.reaches, site.address("one"), 8081), "the page", 60)
         assert site.scan("one")[0] == {("TCP", 22), ("TCP", 6443), ("TCP", 8081)}
         report = site.lab.run("up", "--yes", self.declare(site))
-        assert "8081/TCP" in report.partition("Closes")[2].splitlines()[0]
+        assert "closes Service default/plain at 8081/TCP to everybody" in report
         assert site.scan("one")[0] == {("TCP", 22), ("TCP", 6443)}
 
 

@@ -140,20 +140,22 @@ class _Firewall:
         return replace(change, opens=advice.opened(audience, before, after), closes=closes)
 
     async def _closed_for_others(self) -> advice.Ports:
-        """The ports in use that close, and that the document has not published. A provider may have closed them."""
+        """The ports in use that close, and that the document has not published."""
         site, listeners = self.site, await self._survey()
         if not audience_of(self.context.environment, site.component).other:
             return {}
         ports = dict(advice.of_other_programs(listeners, is_node=isinstance(site, ClusterContext) and site.api_exists))
-        ports |= await advice.service_ports(site, self.node) if isinstance(site, ClusterContext) else {}
+        # A machine that only joins has never had a Service's port open.
+        if isinstance(site, ClusterContext) and (facts := self.context.facts.get(self.node.name)) and facts.authority:
+            ports |= await advice.service_ports(site, self.node)
         endpoints = self.context.store.endpoints.list(self.context.name)
         own = {(each.protocol.lower(), each.port) for each in endpoints if each.scope == str(Scope.CLOUD)}
         return advice.closed({key: ports[key] for key in ports.keys() - own}, await self._installed(), self.rules)
 
     async def _losses(self) -> Sequence[Loss]:
-        text = "the firewall closes the port of {}; to keep it open, add {} to `firewall.ports`"
+        text = "the firewall closes port {}; to keep it open, add {} to `firewall.ports`"
         return [
-            closed_port(self.site.component, self.node.name, port, protocol, text.format(user, port))
+            closed_port(self.site.component, self.node.name, port, protocol, text.format(f"{port} ({user})", port))
             for (protocol, port), user in (await self._closed_for_others()).items()
         ]
 

@@ -14,7 +14,7 @@ from core.kube.objects.editing import to_yaml
 from core.kube.rows import DIGEST
 from core.model.schema.labels import is_reserved_label
 from core.model.schema.manifest import KubernetesManifest
-from core.support.redact.objects import hide_secrets
+from core.support.redact.objects import hide_secrets, stored_form
 from core.workloads.drift import edited_fields
 from core.workloads.object_reference import ObjectRef, reference_to
 from core.workloads.tenant import MANIFEST, SOLE_TENANT, Tenant
@@ -77,6 +77,10 @@ def changed_by_hand(desired: DesiredObject, live: Object) -> list[str]:
     """The paths of the declared fields that somebody has changed. A handover writes Gondolier's labels with a patch."""
     labels = {key: value for key, value in desired.body["metadata"]["labels"].items() if not is_reserved_label(key)}
     edited = edited_fields(desired.body | {"metadata": desired.body["metadata"] | {"labels": labels}}, live)
+    if desired.name.built_in == "Secret":
+        # The server stores `stringData` as `data`, which then has no manager.
+        stored, texts = stored_form(dict(desired.body)).get("data") or {}, desired.body.get("stringData") or {}
+        edited += [f"data.{key}" for key in texts if texts[key] and (live.get("data") or {}).get(key) != stored[key]]
     if desired.name.built_in != "Service":
         return edited
     declared, spec = desired.body["spec"], live.get("spec", {})
