@@ -65,7 +65,7 @@ async def mend(lab: Applications) -> None:
 async def test_a_sound_environment_shows_its_evidence(lab: Applications) -> None:
     await cause_once(lab, "well")
     assert await lab.condition("Served", "web") == ("True", "port 8081 answers at gateway-1, and from here")
-    assert await lab.condition("Served", "shop") == ("True", "port 8082 answers at gateway-1")
+    assert await lab.condition("Served", "shop") == ("True", "port 8082 answers at gateway-1, and from here")
     assert (await lab.condition("Served", "box"))[0] == (await lab.condition("PodsConnected"))[0] == "True"
     assert [condition.type for condition in (await lab.component("quiet")).conditions] == ["Ready"]
 
