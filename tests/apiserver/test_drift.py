@@ -23,7 +23,7 @@ COMPONENTS = (
     {
         "kind": "KubernetesPod",
         "name": "web",
-        "applications": [{"name": "site", "image": "a:1", "ports": [{"port": 80}]}],
+        "applications": [{"name": "site", "image": "a:1", "ports": [{"port": 80, "scope": "cloud"}]}],
     },
 )
 EDITS = (
@@ -34,6 +34,7 @@ EDITS = (
     """patch configmap settings -p '{"data": {"MODE": "b"}}'""",
     """patch secret token -p '{"stringData": {"key": "other"}}'""",
     "set image deployment/web site=a:2",
+    """patch service web-site-cloud -p '{"spec": {"selector": {"id": "other"}}}'""",
     """patch service web-site -p '{"spec": {"type": "NodePort"}}'""",
 )
 HARMLESS = (

@@ -5,10 +5,12 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from itertools import compress
 from typing import Any
 
 from core.cluster.openings import ENTRY_POINTS, is_https_only, opened_by
 from core.engine.step import Change, Report
+from core.kube.client.api import Object
 from core.kube.rows import DIGEST, IngressRow, ServiceRow
 from core.model.ports.nginx import PREFIX
 from core.model.ports.opening import Opening
@@ -16,6 +18,7 @@ from core.model.schema.container import Application, ApplicationPort
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.providers.kubeconfig import PublicService
 from core.model.schema.scope import Protocol, Scope
+from core.workloads.drift import edited_fields
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ingress.guards import ingress_warnings, refuse_open_ingresses, require_logins
 from core.workloads.pods.ingress.manifests import REDIRECT, Serving, Target, ingresses
@@ -43,42 +46,53 @@ class Publishing:
 
     async def probe(self) -> Sequence[Change]:
         live, desired = await live_publishing_objects(self._context, self._pod.name), await self._desired()
-        await refuse_open_ingresses(self._context, self._annotated(desired, live))
+        differing = await self._differing(desired, live)
+        await refuse_open_ingresses(self._context, _annotated(differing))
         changes = [
             replace(_change(key, manifest, live), opens=await self._opens(key, manifest, live))
-            for key, manifest in desired.items()
-            if _differs(manifest, live.get(key))
+            for key, manifest in differing.items()
         ]
         return [*changes, *(Change("delete", " ".join(key)) for key in live.keys() - desired.keys())]
 
     async def advice(self) -> Sequence[str]:
         """Warnings about annotations that may do nothing."""
-        return await ingress_warnings(self._context, self._annotated(await self._desired(), {}))
-
-    @staticmethod
-    def _annotated(desired: Mapping[Key, Manifest], live: Mapping[Key, PublishingRow]) -> list[Manifest]:
-        """The objects that change, and have the document's annotations."""
-        return [each for key, each in desired.items() if _differs(each, live.get(key)) and not _is_redirection(each)]
+        return await ingress_warnings(self._context, _annotated(await self._desired()))
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         cluster = await self._context.cluster()
         live, desired = await live_publishing_objects(self._context, self._pod.name), await self._desired()
-        await require_logins(self._context, self._annotated(desired, live))
+        differing = await self._differing(desired, live)
+        await require_logins(self._context, _annotated(differing))
         for warning in await self.advice():
             report(warning, "warning")
         # New ones first, so that a name which moves to another Ingress stays served.
-        for key, manifest in sorted(desired.items(), key=lambda item: item[0] in live):
-            if _differs(manifest, live.get(key)):
-                await apply_owned(cluster, manifest, lambda labels: self._owns(labels, manifest))  # noqa: B023
-                report(f"{' '.join(key)}: {', '.join(_lines(manifest))}")
+        for key, manifest in sorted(differing.items(), key=lambda item: item[0] in live):
+            await apply_owned(cluster, manifest, lambda labels: self._owns(labels, manifest))  # noqa: B023
+            report(f"{' '.join(key)}: {', '.join(_lines(manifest))}")
         for kind, name in live.keys() - desired.keys():
             await cluster.delete(self._context.path(*RESOURCES[kind], name), uid=live[kind, name].metadata.uid)
             report(f"{kind} {name} removed")
 
+    async def _differing(
+        self, desired: Mapping[Key, Manifest], live: Mapping[Key, PublishingRow]
+    ) -> dict[Key, Manifest]:
+        """The objects that are missing, are of another version, or have been changed by hand."""
+
+        async def differs(key: Key, manifest: Manifest) -> bool:
+            if key not in live or live[key].metadata.annotations.digest != digest_of(manifest):
+                return True
+            fields = {"metadata": {"annotations": manifest["metadata"]["annotations"]}, "spec": manifest["spec"]}
+            return (whole := await self._whole(key)) is None or bool(edited_fields(fields, whole))
+
+        verdicts = await asyncio.gather(*(differs(*item) for item in desired.items()))
+        return dict(compress(desired.items(), verdicts))
+
+    async def _whole(self, key: Key) -> Object | None:
+        """Rows lack the managers of an object's fields, and the annotations that limit it."""
+        return await (await self._context.cluster()).get(self._context.path(*RESOURCES[key[0]], key[1]))
+
     async def _opens(self, key: Key, manifest: Manifest, live: Mapping[Key, PublishingRow]) -> tuple[Opening, ...]:
-        """Rows lack the annotations that limit an object, so the existing one is read whole."""
-        context, (kind, name) = self._context, key
-        before = await (await context.cluster()).get(context.path(*RESOURCES[kind], name)) if key in live else None
+        context, before = self._context, await self._whole(key) if key in live else None
         what = f"{self._pod.name}/{manifest['metadata']['labels'][APPLICATION]}"
         return opened_by(context.audience, what, context.tenant.namespace, before, manifest)
 
@@ -196,8 +210,9 @@ def _manifest(
     return with_digest({"apiVersion": RESOURCES[kind][0], "kind": kind, "metadata": metadata, "spec": spec})
 
 
-def _differs(desired: Manifest, live: PublishingRow | None) -> bool:
-    return live is None or live.metadata.annotations.digest != digest_of(desired)
+def _annotated(manifests: Mapping[Key, Manifest]) -> list[Manifest]:
+    """Those that have the document's annotations."""
+    return [each for each in manifests.values() if not _is_redirection(each)]
 
 
 def _change(key: Key, desired: Manifest, live: Mapping[Key, PublishingRow]) -> Change:

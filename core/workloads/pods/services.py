@@ -113,8 +113,11 @@ def _change(desired: DesiredService) -> Change:
 
 
 def _summary(live: ServiceRow, manifest: dict[str, Any]) -> str:
-    is_astray = live.spec.selector != manifest["spec"]["selector"]
-    return summarise_object(_as_object(live)) + ("\nselects other pods" if is_astray else "")
+    edits = {
+        "selects other pods": live.spec.selector != manifest["spec"]["selector"],
+        f"has the type {live.spec.type}": live.spec.type != manifest["spec"]["type"],
+    }
+    return "\n".join([summarise_object(_as_object(live)), *filter(edits.get, edits)])
 
 
 def _as_object(row: ServiceRow) -> dict[str, Any]:

@@ -35,7 +35,15 @@ def test_a_password_that_cannot_be_changed(home: Path) -> None:
     assert "box/rows:copy" in run(home, "rollback", "lab/box/db", "--yes", "--accept-loss", "box/rows", code=4)
     for options in (["--volume", "box/rows"], []):
         assert losses[1] in run(home, "restore", home / "lab.backup", "--yes", *options, code=4)
-    run(home, "restore", home / "lab.backup", "--yes", "--volume", "box/rows", "--accept-loss", losses[1])
+    run(
+        home,
+        "restore",
+        home / "lab.backup",
+        "--yes",
+        "--volume",
+        "box/rows",
+        *(f"--accept-loss={name}" for name in ("box/rows", losses[1])),
+    )
 
 
 def test_a_former_password_in_a_url_and_data_that_is_left_behind(home: Path) -> None:
