@@ -266,7 +266,7 @@ class TestMinimalDocument:
         eventually(partial(site.judge.host.reaches, site.address("one"), 8081), "the page", 60)
         assert site.scan("one")[0] == {("TCP", 22), ("TCP", 6443), ("TCP", 8081)}
         report = site.lab.run("up", "--yes", self.declare(site))
-        assert "closes Service default/plain at 8081/TCP to everybody" in report
+        assert "closes gateways.open_ports at 8081/TCP to everybody" in report
         assert site.scan("one")[0] == {("TCP", 22), ("TCP", 6443)}
 
 
