@@ -185,7 +185,7 @@ def require_name(name: str, question: str, consequences: Iterable[str], untouche
     try:
         typed = prompt(question)
     except click.Abort:
-        stop(FAILED, "", f"{untouched}: the name was not typed (--yes skips the question)")
+        stop(REFUSED, "", f"{untouched}: the name was not typed (--yes skips the question)")
     if typed != name:
         stop(REFUSED, f"refused: the name does not match; {untouched}")
 

@@ -80,7 +80,7 @@ def shell(script: str, variables: dict[str, str], folder: Path) -> tuple[int, st
         ("GONDOLIER_HOME=near gondolier apply lab.yaml && ls near/gondolier.db", 0, "near/gondolier.db"),
         ("GONDOLIER_HOME=/sys/home gondolier environments", 1, "set GONDOLIER_HOME to another directory"),
         ("ulimit -f 8; gondolier environments", 1, "check that the disk is not full"),
-        ("gondolier apply lab.yaml; gondolier destroy lab", 1, "nothing was removed: the name was not typed"),
+        ("gondolier apply lab.yaml; gondolier destroy lab", 4, "nothing was removed: the name was not typed"),
     ],
 )
 def test_every_start_works_or_says_what_to_do(
