@@ -145,7 +145,7 @@ def test_a_damaged_backup_fails_and_is_passed_over(site: Computer, elsewhere: Co
         store.write(f"damaged{key.removeprefix('site')}", bytes(len(store.read(key))))
     elsewhere.give(store)
     assert "failed" in elsewhere.run(f"backups {folder}/{damaged} --verify", 1)
-    report = elsewhere.run(f"restore {folder}", 1)
+    report = elsewhere.run(f"restore {folder}", 4)
     assert f"{damaged} is passed over" in report
     assert f"can be restored is {folder}/{intact.rpartition('/')[2]}" in report
 
@@ -169,7 +169,7 @@ def test_earlier_backups_open_with_a_new_passphrase(site: Computer, elsewhere: C
     assert site.conditions()["BackupKeysSaved"] == "False"
     site.run("deploy lab")
     elsewhere.give(store, "open barley")
-    assert "have another passphrase" in elsewhere.run(f"restore {name}", 1)
+    assert "have another passphrase" in elsewhere.run(f"restore {name}", 4)
     elsewhere.run(f"backups {name} --verify")
     (site.directory / "secrets/passphrase").write_text(PASSPHRASE)
     site.run("deploy lab")
