@@ -167,7 +167,7 @@ async def namespace_that_goes(stage: Stage) -> None:
         "Deployment", "site", "five", "apps/v1", spec={"selector": {"matchLabels": labels}, "template": template}
     )
     service = raw("Service", "site", "five", spec={"selector": labels, "ports": [{"port": 80}]})
-    await stage.deploy(manifest("space", raw("Namespace", "five")), manifest("site", site, service))
+    await stage.deploy(manifest("space", raw("Namespace", "five")), manifest("site", site, service) | {"wait": False})
     assert "Namespace five" in (await stage.plan())[0]
     await stage.deploy()
     assert await stage.uids(raw("Namespace", "five")) == [None]

@@ -94,8 +94,8 @@ class Front:
 
 
 def at_terminal(home: Home, line: str, status: int) -> str:
-    """Whatever is asked gets an empty answer."""
-    return on_terminal(home, *line.split(), answers={"": "\n"}, status=status)
+    """Whatever is asked gets a wrong answer."""
+    return on_terminal(home, *line.split(), answers={"": "no\n"}, status=status)
 
 
 @pytest.fixture(params=["script", "terminal", "server", "terminal and server"])
