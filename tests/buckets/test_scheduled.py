@@ -197,7 +197,7 @@ def test_the_bucket_and_the_passphrase_bring_everything_back(tmp_path: Path, sto
     shutil.rmtree(tmp_path / "old")
     with computer_at(tmp_path / "new") as new:
         new.give(store)
-        assert f"the newest backup that can be restored is {name}" in accepting_line(new.run, f"restore {folder} --yes")
+        assert f"complete backup that can be restored is {name}" in accepting_line(new.run, f"restore {folder} --yes")
         assert new.write("again", *DATA) == {"saved"}
         new.home.environ = Computer(new.directory, new.home).home.environ
         later = new.back_up()

@@ -61,12 +61,12 @@ HISTORY = (
     Command("read-only lab off"),
     Command("up --yes cut.yaml --accept-loss box", runs=1),
     Command("destroy lab", 4),
-    Command("trash empty", 4),
-    Command("trash empty --yes"),
     Command("abandon lab --yes", runs=-6),
+    Command("trash empty", 4),
     Command("trash restore {trashed}", runs=6),
     Command("import exported", 4),
     Command("destroy lab --yes", runs=-6),
+    Command("trash empty --yes"),
 )
 
 UNWALKED = {
