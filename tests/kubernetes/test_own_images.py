@@ -94,7 +94,7 @@ def test_the_backup_is_enough_on_a_former_docker_host(
 
     (home := tmp_path / "new-computer").mkdir()
     (successor := Lab(home, lab.registry)).configure()
-    without_folder = shutil.copy(site.document("pod", lab.registry, second), home)
+    without_folder = str(shutil.copy(site.document("pod", lab.registry, second), home))
     successor.run("restore", *backup, "--document", without_folder, "--yes")
     assert page(successor, "pod").startswith(b"pod")
     assert successor.plan("pod") == []

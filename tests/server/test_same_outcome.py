@@ -61,11 +61,11 @@ HISTORY = (
     Command("read-only lab off"),
     Command("up --yes cut.yaml --accept-loss box", runs=1),
     Command("destroy lab", 4),
-    Command("abandon lab --yes", runs=-6),
+    Command("abandon lab --yes", runs=-7),
     Command("trash empty", 4),
-    Command("trash restore {trashed}", runs=6),
+    Command("trash restore {trashed}", runs=7),
     Command("import exported", 4),
-    Command("destroy lab --yes", runs=-6),
+    Command("destroy lab --yes", runs=-7),
     Command("trash empty --yes"),
 )
 

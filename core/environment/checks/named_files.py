@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from functools import partial
+from itertools import chain
 
 from pydantic import BaseModel
 
@@ -30,7 +31,7 @@ def refuse_unreadable(environment: Environment, skipped: tuple[type, ...] = ()) 
     """
     problems: dict[str, None] = {}
     sizes = (partial(_refuse_large_files, application) for _, _, application in environment.applications())
-    for read in (*_readers(environment, skipped), *sizes):
+    for read in chain(_readers(environment, skipped), sizes):
         try:
             read()
         except Refusal as refusal:

@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Iterator
 
 import pytest
+from aiodocker.volumes import DockerVolume
 
 from core.kube.client import paths
 from core.kube.client.api import Cluster
@@ -38,7 +39,7 @@ async def prune(lab: Lab) -> None:
     async with observed(lab) as context, open_engine(await context.connections.get("box")) as engine:
         for identity, name in (await engine.running_containers()).items():
             await engine.remove(identity, name)
-        await (await engine.docker.volumes.get("stock")).delete()
+        await DockerVolume(engine.docker, "stock").delete()
 
 
 @pytest.mark.parametrize("name", ["alpha/default/ledger", "box/stock"])

@@ -23,9 +23,8 @@ def document(*exempt: str) -> str:
     machines = [host | {"key_file": "/key", "host_key": KEY} for host in hosts]
     groups = {"workers": {"count": 1, "max": 2, "without": ["kube-2"]}, "pools": [{"name": "gpu", "count": 1}]}
     cluster = {"kind": "KubernetesCluster", "name": "alpha", "version": "1.36", "repair": {"exempt": exempt}} | groups
-    cluster["wireguard"] = False
     provider = {"kind": "inventory", "machines": machines}
-    return json.dumps({"environment": "site", "provider": provider, "components": [cluster]})
+    return json.dumps({"environment": "site", "provider": provider, "components": [cluster | {"wireguard": False}]})
 
 
 def test_the_names_that_people_use_are_taken() -> None:

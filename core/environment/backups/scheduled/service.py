@@ -79,7 +79,7 @@ def _owner(site: Site) -> MachineOwner:
 
 def _settings(context: EnvironmentContext, site: Site, node: Node, host_paths: Sequence[str]) -> Settings:
     backups, is_host = backups_of(context.declared), isinstance(site, HostContext)
-    volumes = (host_path_volume(site.component, node.name, path, on_docker_host=is_host) for path in host_paths)
+    volumes = [host_path_volume(site.component, node.name, path, on_docker_host=is_host) for path in host_paths]
     return Settings(
         environment=context.name,
         identity=context.store.environments.require(context.name).id,
