@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from functools import partial
-from itertools import chain
 
 from pydantic import BaseModel
 
@@ -30,8 +29,9 @@ def refuse_unreadable(environment: Environment, skipped: tuple[type, ...] = ()) 
         Refusal: with every file and variable that cannot be used.
     """
     problems: dict[str, None] = {}
-    sizes = (partial(_refuse_large_files, application) for _, _, application in environment.applications())
-    for read in chain(_readers(environment, skipped), sizes):
+    readers = list(_readers(environment, skipped))
+    readers += (partial(_refuse_large_files, application) for _, _, application in environment.applications())
+    for read in readers:
         try:
             read()
         except Refusal as refusal:
