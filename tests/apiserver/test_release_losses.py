@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from core.engine.consent import NotAccepted
 from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
 from core.support.programs import run
@@ -92,7 +93,8 @@ async def test_a_generated_password_that_changes_or_goes_is_a_loss(operator: Adm
     warning = f"login replaces its generated password, while claim {operator.namespace}/ledger stays with the data"
     assert warning in await operator.plan(changed)
     assert await operator.losses(changed) == [login]
-    assert warning in await operator.failure(changed)
+    with pytest.raises(NotAccepted, match=warning):
+        await operator.lab.deploy()
     assert await operator.losses(having(ledger)) == [login]
     assert await operator.losses() == [login, f"{operator.namespace}/secret/shop"]
 
