@@ -132,7 +132,8 @@ async def test_a_removal_after_a_failed_upgrade_takes_what_only_the_deployed_rev
     operator: Administrator,
 ) -> None:
     await operator.deploy(having(SETTINGS, claim("ledger")))
-    await operator.failure(having(job("pre-upgrade", "Failed")))
+    await operator.apply(having(job("pre-upgrade", "Failed")))
+    assert not (await operator.lab.deploy_consenting()).good
     assert await operator.losses() == [f"{operator.namespace}/ledger"]
     await operator.deploy()
     assert await operator.get("configmaps", "extra") == await operator.get(CLAIMS, "ledger") == {}
