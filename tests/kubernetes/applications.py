@@ -32,9 +32,10 @@ REQUIRED: dict[str, Part] = {
 
 
 def catalogued(entry: str, name: str, **fields: Any) -> Part:
-    """An application of the catalogue with a little storage."""
-    storage = {"storage": "64Mi"} if "storage" in library().entries[entry].parameters else {}
-    return {"name": name, "catalogue": entry, "parameters": storage} | fields
+    """An application of the catalogue with a little storage, which the tests' clients can reach."""
+    usual = {"storage": "64Mi", "scope": "public"}
+    parameters = {key: usual[key] for key in usual if key in library().entries[entry].parameters}
+    return {"name": name, "catalogue": entry} | fields | {"parameters": parameters | fields.get("parameters", {})}
 
 
 def pod(name: str, *applications: Part, replicas: int = 1) -> Part:
