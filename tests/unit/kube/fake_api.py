@@ -15,6 +15,7 @@ from typing import Any
 from aiohttp import WSMsgType, web
 from multidict import CIMultiDictProxy
 
+from core.support.redact.objects import stored_form
 from tests.unit.kube.fake_parts import CLUSTER_WIDE, KINDS, absent, matches, merged, status, table, wants_table
 
 Object = dict[str, Any]
@@ -291,7 +292,7 @@ class FakeApi:
         body = json.loads(await request.read())
         old = self.objects.get(request.path)
         if request.content_type == "application/apply-patch+yaml":
-            wanted = body["metadata"].pop("resourceVersion", "")
+            body, wanted = stored_form(body), body["metadata"].pop("resourceVersion", "")
             if old and wanted not in ("", old["metadata"]["resourceVersion"]):
                 return status(409, "Conflict", "the object has been modified; please apply your changes to the latest")
             if request.query.get("dryRun"):
