@@ -79,7 +79,9 @@ def test_a_home_opens_and_its_environment_is_deployed_again_on_the_same_machines
     assert "environment: shop" in home.run("drafts", "shop", "root")
     assert len(home.json("journal")) >= 5
     assert "read-only" in home.run("deploy", "demo", status=4)
-    before = endpoints(home), key_files(home), machines(home)
+    # Its Redis is from the catalogue and has no `scope`, which once made it public.
+    closed = {row for row in endpoints(home) if row[0] == "cache" and row[3] in ("cloud", "public")}
+    before = endpoints(home) - closed, key_files(home), machines(home)
 
     renew_if_expired(home)
     home.apply(home.json("history", "shop", "3")["document"])
