@@ -11,7 +11,7 @@ import pytest
 
 from core.support.tar import tarfile
 
-COMMIT = "96184f98"
+COMMIT = "5b51b0e8"
 
 
 def unpack_last_release(directory: Path, commit: str = COMMIT) -> dict[str, str]:

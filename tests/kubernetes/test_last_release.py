@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import json
-import subprocess
-import sys
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -24,15 +22,12 @@ from tests.mirror import store
 pytestmark = pytest.mark.long
 
 SHOP = "shop.example.test"
-UPDATED = ("etcd", "containerd", "runc")
-"""The cluster's programs of which the last release installs an older patch version."""
 
 
 @pytest.fixture
 def former(lab: Lab, tmp_path: Path) -> Lab:
-    """The last release's command line, in the same home; its own tests build the programs that it asks for."""
+    """The last release's command line, in the same home."""
     variables = unpack_last_release(tmp_path)
-    subprocess.run([sys.executable, "-m", "tests.mirror.build", *UPDATED], cwd=tmp_path, check=True)
     return replace(lab, enter=("env", *(f"{name}={value}" for name, value in variables.items())))
 
 
@@ -96,7 +91,6 @@ def take_over(lab: Lab, clients: list[Requests]) -> None:
 def test_no_request_fails_and_no_row_is_lost(years: Lab, former: Lab) -> None:
     gateway, running = endpoint(former, "sql", "postgresql")["address"], containers(former)
     clients = [Requests(f"http://{gateway}/", SHOP), Requests(public_url([endpoint(former, "box", "site")]))]
-    earlier = runtimes(former)
     with ledger_of(former, "sql") as in_pod, ledger_of(former, "box") as on_host:
         on_host.wait_for_writes()
         saved_on_host = set(on_host.acknowledged)
@@ -108,7 +102,6 @@ def test_no_request_fails_and_no_row_is_lost(years: Lab, former: Lab) -> None:
             print(f"{len(ledger.acknowledged)} of {ledger.acknowledged[-1] + 1} rows were acknowledged")
         assert [(bool(client.answered), client.failures) for client in clients] == [(True, [])] * 2
         assert (containers(years), len(running)) == (running, 2)
-        assert earlier.isdisjoint(runtimes(years))
         assert runtimes(years) == {f"containerd://{store.versions()['containerd']}"}
         assert [len(nodes_of(years, name)) for name in ("kube-dns", "gondolier-ingress")] == [2, 2]
         (ingress,) = years.json("status", "years")["components"][0]["applications"]

@@ -23,8 +23,6 @@ TOOLS = {"docker-registry": "docker-registry", "skopeo": "skopeo", "ip": "iprout
 PATIENCE = 15.0
 LATER_TAGS = {"nginx": "1.30", "busybox": "1.37", "django": "4.2-next"}
 """What the product asks for; the same images are also served under the tags that stored documents have."""
-RELEASED_TAGS = {"traefik": "3.7.11"}
-"""What the last release asks for."""
 PROBE = "import socket, sys; socket.create_connection((sys.argv[1], int(sys.argv[2])), 1).close()"
 
 
@@ -115,9 +113,8 @@ def serving(address: str, netns: str | None = None, names: Sequence[str] = image
         wait_until_up(process, address, netns, log)
         for name in names:
             push(name, address, netns)
-            for tags in (LATER_TAGS, RELEASED_TAGS):
-                if name in tags:
-                    push(name, address, netns, tags[name])
+            if name in LATER_TAGS:
+                push(name, address, netns, LATER_TAGS[name])
         yield f"http://{address}"
     finally:
         stop(process)
