@@ -144,7 +144,7 @@ def revision(lab: Lab) -> int:
 def test_a_lost_quorum_is_recovered(kept: Lab) -> None:
     """Both workers are gone, and with them two of three members."""
     asyncio.run(lose(kept, "kube-2", "kube-3"))
-    assert "gondolier recover kept/alpha" in kept.run("deploy", "kept", code=1)
+    assert "gondolier recover kept/alpha" in kept.run("deploy", "kept", code=4)
     accepting(timed, "quorum recovered", kept, "recover", "kept/alpha", "--yes")
     check_shop(kept)
 
