@@ -25,8 +25,8 @@ WRITER: dict[str, Any] = {
 LOG = "/var/lib/docker/volumes/log/_data"
 
 
-def with_passphrase(lab: DockerLab, *words: str | Path) -> str:
-    return lab.run(*map(str, words), "--passphrase-file", str(lab.home / "passphrase"))
+def with_passphrase(lab: DockerLab, *words: str | Path, code: int = 0) -> str:
+    return lab.run(*map(str, words), "--passphrase-file", str(lab.home / "passphrase"), code=code)
 
 
 def started(lab: DockerLab) -> str:
@@ -73,8 +73,8 @@ def test_the_data_comes_back_under_the_running_container(lab: DockerLab, backup:
 def test_a_volume_with_its_data_elsewhere_is_named(lab: DockerLab, backup: Path) -> None:
     lab.on_machine("mkdir -p /srv/share && docker volume create -o type=none -o o=bind -o device=/srv/share share")
     lab.deploy(WRITER | {"volumes": {**WRITER["volumes"], "/share": {"kind": "claim", "claim": "share"}}})
-    report = with_passphrase(lab, "backup", ENVIRONMENT, lab.home / "second.backup", "--volumes")
-    assert "not in the backup: volume box/share" in report
+    report = with_passphrase(lab, "backup", ENVIRONMENT, lab.home / "second.backup", code=1)
+    assert "lacks volume box/share" in report and 'backup_exemptions: ["box/share"]' in report
     saved = saved_volumes(UnlockedExport(verify_checksum(lab.home / "second.backup"), "open sesame"))
     assert {volume.name for volume in saved} == {"log", "tables"}
 
@@ -84,7 +84,8 @@ def test_host_paths_are_saved_at_one_moment_and_come_back(lab: DockerLab, backup
     (lab.home / "config.toml").write_text('host_paths = ["/"]\n')
     lab.on_machine("mkdir -p /data /mnt/log; mount -t tmpfs -o mode=750,uid=70 none /data; ln -s /mnt/log /srv/log")
     paths = {"/log": "/srv/log", "/tables": "/data", "/engine": "/var/run/docker.sock"}
-    lab.deploy(WRITER | {"volumes": {target: {"kind": "host-path", "path": path} for target, path in paths.items()}})
+    lab.declare(WRITER | {"volumes": {target: {"kind": "host-path", "path": path} for target, path in paths.items()}})
+    accepting(lab.run, "deploy", ENVIRONMENT)
     lab.on_machine("echo saved >/data/note")
     assert "▲ host path /data" in lab.run("status", ENVIRONMENT)
     report = with_passphrase(lab, "backup", ENVIRONMENT, file := lab.home / "paths.backup", "--volumes")
