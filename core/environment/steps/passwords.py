@@ -156,7 +156,7 @@ def _scopes_with_claims(document: Declaration) -> set[str]:
 
 
 def _claims_of_last_deployment(context: EnvironmentContext, sources: ValueSources, scope: str) -> frozenset[str]:
-    """None once another run has begun that may have lost them with consent, or not have created them yet."""
+    """Empty once another run has begun that may have lost them with consent, or not have created them yet."""
     runs = context.store.deployments.list(context.name)
     last = next((run for run in runs if run.state != "succeeded" or run.action in (DEPLOY, RESTORE)), None)
     documents = islice(sources.previous_documents(()), 1) if last and (last.action, last.state) == _DEPLOYED else ()

@@ -256,7 +256,7 @@ def _update_change(name: str, desired: Manifest, live: Object) -> list[Change]:
     if not _differs(desired, live):
         return []
     values = "".join(f"\nnew value of variable {variable}" for variable in changed_values(live, desired))
-    values += "".join(f"\nundo the change by hand of {path}" for path in _changed_by_hand(desired, live))
+    values += "".join(f"\nundo the manual change to {path}" for path in _changed_by_hand(desired, live))
     return [
         Change(
             "update",
