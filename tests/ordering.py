@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from types import SimpleNamespace
-from typing import Any, cast
 
 from core.cluster.context import ClusterContext
 from core.engine.step import Graph, Step
@@ -25,4 +24,4 @@ def in_order(steps: Sequence[Step], declaration: Declaration = _EMPTY, cluster: 
         store=cluster and cluster.store,
         artifacts=SimpleNamespace(bundle=None),
     )
-    return ordered(cast("Any", context), steps, DEPLOYMENT_RULES)
+    return ordered(context, steps, DEPLOYMENT_RULES)

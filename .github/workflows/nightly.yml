@@ -21,7 +21,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - id: list
-        run: echo "suites=$(.ci/long --list)" >>"$GITHUB_OUTPUT"
+        run: echo "suites=$(.ci/long --json)" >>"$GITHUB_OUTPUT"
 
   suite:
     name: ${{ matrix.suite }}

@@ -150,7 +150,7 @@ async def test_a_csi_driver_installed_by_the_user_takes_precedence(context: Clus
 async def test_a_missing_cloud_service_is_skipped_unless_it_is_requested(
     context: ClusterContext, cluster: Cluster
 ) -> None:
-    bare = replace(context, cloud=Cloud())  # type: ignore[arg-type]
+    bare = replace(context, cloud=Cloud())
     await deploy(bare, "")
     assert await classes(cluster) == {"local-path": "true"}
     with pytest.raises(Refusal, match="the cloud has no Octavia"):
@@ -174,7 +174,7 @@ async def test_a_cloud_service_that_does_not_answer_is_one_warning(context: Clus
             raise Unreachable("no answer from Cinder")
 
     failures, lines = AddonFailures(), list[str]()
-    silent = replace(context, cloud=Silent("cinder"))  # type: ignore[arg-type]
+    silent = replace(context, cloud=Silent("cinder"))
     steps = await addon_steps(silent, parse(DOCUMENT % ""), failures)
     files, cinder = (step for step in steps if step.phase in (Phase.CLOUD_CREDENTIALS, Phase.CINDER))
     [change] = await cinder.probe()

@@ -64,7 +64,7 @@ async def test_pods_without_a_node_and_claims_without_a_volume(cluster: Cluster,
     assert diagnosis.reason == "lost cannot start: its claim data does not exist"
 
     claim = {"accessModes": ["ReadWriteOnce"], "storageClassName": "fast"}
-    claim["resources"] = {"requests": {"storage": "1Gi"}}  # type: ignore[assignment]
+    claim["resources"] = {"requests": {"storage": "1Gi"}}
     path = paths.collection("v1", "persistentvolumeclaims", NAMESPACE)
     await cluster.create(path, {"metadata": {"name": "data"}, "spec": claim})
     diagnosis = await wait_for_cause(why, lost, "class-missing")

@@ -34,7 +34,7 @@ async def _pod(cluster: Cluster, name: str, **container: Any) -> Target:
 async def test_ephemeral_containers_of_every_profile_are_accepted(cluster: Cluster) -> None:
     pod = await _pod(cluster, "debugged")
     for profile in PROFILES:
-        await add_container(cluster, pod, await debug_container("busybox", profile, "main"))  # type: ignore[arg-type]
+        await add_container(cluster, pod, await debug_container("busybox", profile, "main"))
     stored = await cluster.get(paths.pod("default", "debugged"))
     assert stored is not None
     added = stored["spec"]["ephemeralContainers"]
@@ -48,7 +48,7 @@ async def test_ephemeral_containers_of_every_profile_are_accepted(cluster: Clust
 
 async def test_debug_pods_of_every_profile_are_accepted(cluster: Cluster) -> None:
     for profile in PROFILES:
-        created = await cluster.create(paths.pods("default"), await node_pod("kube-1", "busybox", profile))  # type: ignore[arg-type]
+        created = await cluster.create(paths.pods("default"), await node_pod("kube-1", "busybox", profile))
         assert created["spec"]["nodeName"] == "kube-1"
         await cluster.delete(paths.pod("default", created["metadata"]["name"]), grace=0)
 

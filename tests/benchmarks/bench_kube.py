@@ -66,7 +66,7 @@ def watched() -> Iterator[Loop]:
         run(handle)
         loop.slices.append(time.perf_counter() - began)
 
-    asyncio.events.Handle._run = timed  # type: ignore[method-assign, assignment]
+    asyncio.events.Handle._run = timed
     ticker = asyncio.ensure_future(_tick(loop))
     began, processor = time.perf_counter(), time.process_time()
     try:
@@ -74,7 +74,7 @@ def watched() -> Iterator[Loop]:
     finally:
         loop.wall, loop.processor = time.perf_counter() - began, time.process_time() - processor
         ticker.cancel()
-        asyncio.events.Handle._run = run  # type: ignore[method-assign]
+        asyncio.events.Handle._run = run
 
 
 async def _tick(loop: Loop) -> None:

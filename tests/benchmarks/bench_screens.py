@@ -54,10 +54,10 @@ class Paints:
     def __init__(self, app: App[None]) -> None:
         self._display = app._display
         self.painted = asyncio.Event()
-        app._display = self._stamped  # type: ignore[method-assign]
+        app._display = self._stamped
 
     def _stamped(self, screen: object, renderable: object) -> None:
-        self._display(screen, renderable)  # type: ignore[arg-type]
+        self._display(screen, renderable)
         self.painted.set()
 
     async def after(self, cause: Callable[[], object]) -> Took:
@@ -190,7 +190,7 @@ async def letters(driven: Driven, paints: Paints, text: str) -> list[Took]:
     timings: list[Took] = []
     for letter in text:
         key = {"-": "minus"}.get(letter, letter)
-        timings.append(await paints.after(lambda key=key, letter=letter: driven.app.post_message(Key(key, letter))))  # type: ignore[misc]
+        timings.append(await paints.after(lambda key=key, letter=letter: driven.app.post_message(Key(key, letter))))
         await driven.pilot.pause()
     return timings
 
@@ -213,7 +213,7 @@ async def updates(driven: Driven, paints: Paints, lateness: Lateness) -> None:
     timings: list[Took] = []
     for version in range(20):
         change = TableChanged((pod("web-00003", restarts=version, version=version + 2),))
-        timings.append(await paints.after(lambda change=change: coming.put_nowait(change)))  # type: ignore[misc]
+        timings.append(await paints.after(lambda change=change: coming.put_nowait(change)))
         await driven.pilot.pause()
     print_timings("watch event to paint (without the bus)", timings, 150)
     busy = time.process_time()

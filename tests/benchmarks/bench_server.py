@@ -19,7 +19,7 @@ from functools import partial
 from pathlib import Path
 from statistics import median, quantiles
 
-import psutil  # type: ignore[import-untyped]
+import psutil
 import requests
 
 from core.api.backend import ConsoleApi

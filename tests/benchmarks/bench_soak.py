@@ -49,7 +49,7 @@ async def console(load: Load, home: Path) -> AsyncIterator[Driven]:
         import_module(name)
     with Store(home) as store:
         async with Cluster(load.kubeconfig, "alpha") as cluster:
-            fake.live = Backend(store, connections=SingleConnection(cluster)).live  # type: ignore[assignment]
+            fake.live = Backend(store, connections=SingleConnection(cluster)).live
             app = GondolierApp(fake.connect, environ={}, shared=SharedState(UNICODE, clock=lambda: NOON))
             async with app.run_test(size=(160, 45)) as pilot:
                 await settled(pilot, app, fake)

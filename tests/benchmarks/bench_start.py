@@ -26,7 +26,7 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
-import psutil  # type: ignore[import-untyped]
+import psutil
 
 from core.kube.client.api import Cluster
 from tests.apiserver.servers import obstacle, running

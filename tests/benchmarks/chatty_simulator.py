@@ -17,5 +17,5 @@ async def logs(*_: object) -> AsyncIterator[bytes]:
 
 
 if __name__ == "__main__":
-    KubeletHooks.logs = logs  # type: ignore[method-assign,assignment]
+    KubeletHooks.logs = logs
     main()

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import aclosing
-from typing import Any, cast
+from typing import Any
 
 import pytest
 
@@ -19,7 +19,7 @@ from tests.tui.fakes.backend import FakeBackend
 
 
 async def first(stream: AsyncIterator[Any]) -> Any:
-    async with aclosing(cast("Any", stream)):
+    async with aclosing(stream):
         return await anext(stream)
 
 

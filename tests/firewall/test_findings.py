@@ -5,14 +5,12 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncGenerator
 from dataclasses import dataclass
-from typing import cast
 
 import pytest
 
 from core.backend.proposals.firewalls import closed_ports_finding
 from core.backend.proposals.peer_ports import Peer, closed_ports
 from core.backend.proposals.survey import SCRIPT, parse_survey
-from core.machines.ssh.connection import Connection
 from core.model.schema.role import Role
 from core.providers.traffic import role_traffic
 from core.support.programs import Completed
@@ -75,7 +73,7 @@ async def test_closed_ports_are_found_whether_they_drop_or_reject(switch: Switch
     hosts, peers = {}, {}
     for number, (name, role) in enumerate(roles.items(), 1):
         hosts[name] = switch.host(f"192.0.2.{number}/24")
-        shell, traffic = cast("Connection", Shell(hosts[name])), role_traffic(role, "calico")
+        shell, traffic = Shell(hosts[name]), role_traffic(role, "calico")
         peers[name] = Peer(shell, f"192.0.2.{number}", traffic, role == "control-plane")
     assert await closed_ports(peers) == {}
 

@@ -44,7 +44,7 @@ def live(backend: Backend) -> LiveApi:
 
 
 async def _until(listing: Listing, condition: Callable[[], bool]) -> None:
-    async with asyncio.timeout(120), aclosing(listing.changes()) as changes:  # type: ignore[type-var]
+    async with asyncio.timeout(120), aclosing(listing.changes()) as changes:
         async for _ in changes:
             if condition():
                 return
@@ -114,7 +114,7 @@ async def test_a_workloads_logs_continue_after_a_container_restart(live: LiveApi
     web = _workload(pods[0])
     forward = await live.forward(pods[0], 80)
     records: list[LogRecord] = []
-    async with asyncio.timeout(240), aclosing(live.logs(LogQuery((web,), tail=20))) as batches:  # type: ignore[type-var]
+    async with asyncio.timeout(240), aclosing(live.logs(LogQuery((web,), tail=20))) as batches:
         requested = restarted = False
         async for batch in batches:
             records += batch

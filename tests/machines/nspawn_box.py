@@ -60,7 +60,7 @@ class Box:
         return Names(self.home, self.environment)
 
     def cloud(self, **options: object) -> NspawnCloud:
-        return NspawnCloud(self.environment, self.home, self.subnet, **options)  # type: ignore[arg-type]
+        return NspawnCloud(self.environment, self.home, self.subnet, **options)
 
     def spec(self, name: str, generation: int = 1, **options: str) -> MachineSpec:
         login = (self.home / "login.pub").read_text()

@@ -111,6 +111,10 @@ def test_only_a_reference_is_long() -> None:
     assert {page: size for page, size in sizes.items() if size > MOST_WORDS_IN_A_PAGE} == {}
 
 
+def test_the_guide_for_contributors_is_short() -> None:
+    assert len(PAGES["CONTRIBUTING.md"].split()) <= MOST_WORDS_IN_A_PAGE
+
+
 def test_the_manual_is_short() -> None:
     """Counted as by `wc -w`, so code and the marks of tables count too."""
     assert sum(len(PAGES[page].split()) for page in MANUAL) <= MOST_WORDS

@@ -163,11 +163,11 @@ def kill_after(writes: int) -> None:
         def marked(cloud: Any) -> Any:
             return call(cloud)
 
-        marked.asked = True  # type: ignore[attr-defined]
+        marked.asked = True
         return await asking(self, marked)
 
-    Calls.execute = execute  # type: ignore[method-assign]
-    Calls.query = query  # type: ignore[method-assign]
+    Calls.execute = execute
+    Calls.query = query
 
 
 def port(text: str) -> OpenPort:

@@ -55,7 +55,7 @@ def test_workers_scale_with_an_alert(server: Server, admin: Api, tmp_path: Path)
             requests.post(
                 f"http://{address}/api/v2/alerts", json=[{"labels": {"alertname": name}}], timeout=30
             ).raise_for_status()
-            until(lambda count=count: delivered(f"http://{address}") == (count, 0))  # type: ignore[misc]
+            until(lambda count=count: delivered(f"http://{address}") == (count, 0))
             (task,) = admin("GET", f"{LAB}/tasks")
             admin.ended(task)
     assert (task["owner"], admin("GET", LAB)["components"][0]["workers"]) == ("api:busy", 2)

@@ -1,6 +1,6 @@
 """What reaches the machines in the suites of conformance, CIS and virtual machines, as text without keys.
 
-The texts are committed: a diff shows what a change restarts, and `.ci/long --due` lists a suite when its text changes.
+The texts are committed: a diff shows what a change restarts, and which suite to run.
 """
 
 from pathlib import Path

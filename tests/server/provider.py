@@ -26,8 +26,8 @@ class Provider:
             "authorization_endpoint": f"{issuer.url}/authorize",
             "device_authorization_endpoint": f"{issuer.url}/device",
         }
-        issuer.answer = lambda path: {**answer(path), **endpoints}  # type: ignore[method-assign,dict-item]
-        issuer.refresh = lambda authorization, form: self._post(form)  # type: ignore[method-assign]
+        issuer.answer = lambda path: {**answer(path), **endpoints}
+        issuer.refresh = lambda authorization, form: self._post(form)
 
     def authorize(self, query: dict[str, str]) -> str:
         """The code for a request with PKCE."""

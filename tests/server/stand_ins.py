@@ -85,7 +85,7 @@ class StandIn(Provider):
         return next((handler() for ending, handler in handlers.items() if path.endswith(ending)), None)
 
     def _metadata(self) -> dict[str, Any]:
-        metadata: dict[str, Any] = dict(self.issuer.answer(DISCOVERY))  # type: ignore[call-overload]
+        metadata: dict[str, Any] = dict(self.issuer.answer(DISCOVERY))
         metadata |= {"issuer": self.url, "userinfo_endpoint": f"{self.issuer.url}/userinfo"}
         if not self.habits.page_field:
             del metadata["device_authorization_endpoint"]

@@ -29,7 +29,7 @@ def use(empty: Server, stand_in: StandIn, tmp_path: Path) -> Use:
     """Use a provider with the manual's settings, but with any port, one replaced text, and these habits."""
 
     def configure(name: str, old: str = "", new: str = "", **habits: object) -> None:
-        stand_in.become(replace(PROVIDERS[name], redirect=".*", **habits))  # type: ignore[arg-type]
+        stand_in.become(replace(PROVIDERS[name], redirect=".*", **habits))
         empty.configure(settings_for(name, stand_in, tmp_path).replace(":8250/", "/").replace(old, new))
 
     return configure

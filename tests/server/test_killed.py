@@ -6,7 +6,7 @@ import json
 import random
 from contextlib import suppress
 
-import psutil  # type: ignore[import-untyped]
+import psutil
 import pytest
 
 from tests.seed import SEED

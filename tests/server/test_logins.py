@@ -71,7 +71,7 @@ def browse(provider: Provider, url: str) -> None:
 
 def log_in(server: Server, home: Path, **fields: object) -> Logins:
     logins = Logins(home)
-    request = replace(LoginRequest(server.url, fingerprint=own_fingerprint(server.certificate.parent)), **fields)  # type: ignore[arg-type]
+    request = replace(LoginRequest(server.url, fingerprint=own_fingerprint(server.certificate.parent)), **fields)
     logins.log_in(request, lambda line: None, lambda fingerprint: False)
     return logins
 

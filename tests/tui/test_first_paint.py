@@ -119,7 +119,7 @@ def test_arguments_run_the_command_line_including_serve(monkeypatch: pytest.Monk
             return 7
 
     command_line = types.ModuleType("core.cli.main")
-    command_line.main = CommandLine()  # type: ignore[attr-defined]
+    command_line.main = CommandLine()
     monkeypatch.setitem(sys.modules, "core.cli.main", command_line)
     monkeypatch.setattr(sys, "argv", ["gondolier", "status", "lab"])
     with pytest.raises(SystemExit) as ended:

@@ -14,7 +14,7 @@ import sys
 from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
-from typing import Any, ClassVar, cast
+from typing import Any, ClassVar
 
 import pytest
 from rich.segment import Segment
@@ -253,7 +253,7 @@ def handlers(monkeypatch: pytest.MonkeyPatch) -> dict[int, Any]:
 async def test_the_driver_resumes_after_sigtstp_unless_it_is_suspended_on_purpose(
     handlers: dict[int, Any], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    driver, calls = TerminalDriver(cast("App[None]", None)), list[object]()
+    driver, calls = TerminalDriver(None), list[object]()
     monkeypatch.setattr("os.kill", lambda pid, number: calls.append(number))
     monkeypatch.setattr(driver, "suspend_application_mode", lambda: calls.append("suspend"))
     monkeypatch.setattr(driver, "resume_application_mode", lambda: calls.append("resume"))
@@ -267,10 +267,10 @@ async def test_the_driver_draws_on_the_chosen_file(handlers: dict[int, Any], mon
     def start_writer(file: object) -> None:
         raise LookupError(file)
 
-    driver, file = TerminalDriver(cast("App[None]", None)), io.TextIOWrapper(io.BytesIO())
+    driver, file = TerminalDriver(None), io.TextIOWrapper(io.BytesIO())
     driver.draw_on(file)
     monkeypatch.setattr("os.isatty", lambda descriptor: False)
     monkeypatch.setattr("textual.drivers.linux_driver.WriterThread", start_writer)
     with pytest.raises(LookupError) as raised:
-        driver.start_application_mode()  # type: ignore[no-untyped-call]
+        driver.start_application_mode()
     assert raised.value.args == (file,)

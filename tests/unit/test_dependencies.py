@@ -21,7 +21,7 @@ PINS = {
     canonicalize_name(name): Version(version)
     for name, version in re.findall(r"(?m)^([\w.-]+)==([^;\s]+)", (ROOT / "requirements.txt").read_text())
 }
-INTERNALS = table_rows(section("CONTRIBUTING.md", "Libraries"), "Module")
+INTERNALS = table_rows(section("INTERNALS.md", "Libraries"), "Module")
 
 
 def pin_of(name: str) -> Version:

@@ -57,7 +57,7 @@ def test_libraries_decode_it_before_its_first_use(port: Any) -> None:
 
 def test_a_subclass_adds_fields(port: Any) -> None:
     @lazy_dataclasses.dataclass(frozen=True, slots=True)
-    class Named(port):  # type: ignore[misc]
+    class Named(port):
         name: str = ""
 
     assert [field.name for field in dataclasses.fields(Named)] == ["number", "protocol", "notes", "password", "name"]

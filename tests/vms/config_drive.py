@@ -13,13 +13,12 @@ import subprocess
 import uuid
 from dataclasses import replace
 from pathlib import Path
-from typing import Any, cast
+from typing import Any
 
 import yaml
 
 from core.environment.access.ssh_keys import login_key
 from core.model.schema.providers import OpenStack
-from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.compute.infrastructure import Placement
 from core.providers.openstack.compute.server_creation import server_fields
 from core.providers.openstack.networking.networks import PortLocation
@@ -69,7 +68,7 @@ async def _request(keys: Path) -> dict[str, Any]:
         replace(machine, host_key=keys / "hosts" / NAME, login_key=login_key(keys)),
         OpenStack(cloud="c", user=USER),
         MARKS,
-        Offerings(cast("Calls", FakeCalls(project()))),
+        Offerings(FakeCalls(project())),
         placement=Placement(PortLocation("net", "sub", SUBNET), (), None),
         port=Port("p", "port", "net", SERVER, ""),
         generation=1,

@@ -114,7 +114,7 @@ class Site:
         self.wait_until_healthy()
         rows = set(ledger.acknowledged)
         for instance in self.instances():
-            eventually(lambda name=instance: rows <= self.rows_of(name), f"{instance} has all rows")  # type: ignore[misc]
+            eventually(lambda name=instance: rows <= self.rows_of(name), f"{instance} has all rows")
         print(f"{len(rows)} rows are on every instance; the longest pause was {ledger.longest_pause():.0f} s")
         assert self.failovers() == []
         assert self.lab.plan(NAME) == []

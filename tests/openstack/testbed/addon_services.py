@@ -69,7 +69,7 @@ def _register(place: Place, identity: Any, name: str, stack: ExitStack) -> None:
 def _wait(bed: Testbed) -> None:
     """The scheduler must know the storage, and a request to Octavia is lost unless its worker listens."""
     for name in _CATALOGUE:
-        bed.processes.wait(name, lambda name=name: answers_http(PORTS[name]))  # type: ignore[misc]
+        bed.processes.wait(name, lambda name=name: answers_http(PORTS[name]))
     with bed.connect("testbed-admin") as admin:
         bed.processes.wait("cinder-scheduler", lambda: len(list(admin.block_storage.services())) == 2)
         bed.processes.wait("cinder-volume", lambda: any(admin.block_storage.backend_pools()))

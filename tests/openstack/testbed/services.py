@@ -75,7 +75,7 @@ class Testbed:
         for name in _DAEMONS:
             self.start_daemon(name)
         for name in _APIS:
-            self.processes.wait(name, lambda name=name: answers_http(PORTS[name]))  # type: ignore[misc]
+            self.processes.wait(name, lambda name=name: answers_http(PORTS[name]))
         admin = self.connect("testbed-admin")
         self.processes.wait("nova-compute", lambda: fixtures.registered(admin))
         fixtures.fill(self.place, admin, self.connect())

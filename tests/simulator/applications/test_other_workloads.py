@@ -120,7 +120,7 @@ async def test_the_console_leads_from_the_cluster_to_the_fault(lab: Applications
         await guide.see("its description", "Name:", "500Gi")
         await guide.press("escape", *":services team", "enter", "!")
         await guide.until(lambda: "wrong-port" in screen_text(guide.app), "the Services with a fault")
-        assert [row.name for row in guide.app.main.pane.content.target.table] == ["by-hand", "typo", "wrong-port"]  # type: ignore[attr-defined]
+        assert [row.name for row in guide.app.main.pane.content.target.table] == ["by-hand", "typo", "wrong-port"]
 
 
 async def change_settings(lab: Applications, namespace: str) -> None:

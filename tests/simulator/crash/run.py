@@ -14,7 +14,7 @@ from collections.abc import Callable, Coroutine, Generator, Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import Any, cast
+from typing import Any
 
 # What a run would import on its way is imported before the process is forked.
 import aiodocker  # noqa: F401
@@ -137,7 +137,7 @@ class _ErrorPrinter:
 
 async def _run(home: Path, environment: str, action: str) -> bool:
     with Store(home) as store:
-        backend, printer = Backend(store), cast(Printer, _ErrorPrinter())
+        backend, printer = Backend(store), _ErrorPrinter()
         if action == "deploy":
             deploy = partial(backend.foreground.deploy, environment, printer, ())
             return (await consenting(lambda names: deploy(Consent(frozenset(names))))).good
@@ -164,7 +164,7 @@ async def _restore_volume(backend: Backend, choice: VolumeChoice, printer: Print
 
 
 def _point(step: str, where: str, turn: str = "0") -> Point:
-    return Point(step, cast("Where", where), int(turn))
+    return Point(step, where, int(turn))
 
 
 def _watched(watch: Watch, build: Callable[..., Coroutine[Any, Any, Graph]]) -> Any:

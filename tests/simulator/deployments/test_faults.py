@@ -119,7 +119,7 @@ async def test_gateways_keep_working_without_the_api(lab: Lab) -> None:
 async def test_a_refresh_notifies_listeners_at_once(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(watcher, "MAX_INTERVAL", 1000.0)
     monkeypatch.setattr(watcher.StatusWatcher, "_watch", lambda _: None)
-    async with asyncio.timeout(30), aclosing(lab.backend.environments.changes("lab")) as statuses:  # type: ignore[type-var]
+    async with asyncio.timeout(30), aclosing(lab.backend.environments.changes("lab")) as statuses:
         assert all(map(_holds, (await anext(statuses)).components))
         await lab.inject("etcd-member-down", "kube-2")
         lab.backend.environments.refresh()

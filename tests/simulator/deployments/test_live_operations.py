@@ -111,7 +111,7 @@ async def test_the_ssh_command_logs_in_to_the_machine(lab: Lab) -> None:
 
 async def _pod(live: LiveApi) -> Target:
     async with live.listing(TableQuery((ALPHA,), "pods", ("default",))) as listing:
-        async with asyncio.timeout(10), aclosing(listing.changes()) as changes:  # type: ignore[type-var]
+        async with asyncio.timeout(10), aclosing(listing.changes()) as changes:
             async for _ in changes:
                 if listing.sources[0].synced and listing.rows:
                     break

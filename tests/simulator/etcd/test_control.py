@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-from typing import cast
 
 import pytest
 
@@ -24,7 +23,7 @@ def world() -> World:
 
 
 def connection(world: World, name: str = "a") -> Connection:
-    return cast(Connection, world.machine(name))
+    return world.machine(name)
 
 
 async def ctl(world: World, command: str, name: str = "a", endpoints: str = product.LOCAL) -> str:

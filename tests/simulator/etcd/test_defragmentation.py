@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from types import SimpleNamespace
-from typing import Any, cast
+from typing import Any
 
 import pytest
 
-from core.cluster.context import ClusterContext
 from core.cluster.daemons.etcd import etcdctl
 from core.cluster.etcd.maintenance import Database, defragment_etcd, describe_alarm, list_alarms
 from core.support.errors import Trouble
@@ -22,7 +21,7 @@ class Asked(World):
     def __init__(self) -> None:
         super().__init__()
         self.cluster = self.bootstrapped("a", "b", "c")
-        self.context = cast(ClusterContext, SimpleNamespace(voter=self.voter))
+        self.context = SimpleNamespace(voter=self.voter)
 
     async def voter(self) -> Any:
         return self.machine("a")
@@ -48,7 +47,7 @@ async def test_no_member_pauses_while_another_one_is_down() -> None:
 async def test_a_full_etcd_accepts_changes_again() -> None:
     world = Asked()
     world.cluster.alarms.add((next(iter(world.cluster.members)), FULL))
-    machine = cast(Any, world.machine("a"))
+    machine = world.machine("a")
     with pytest.raises(Trouble, match="database space exceeded"):
         await etcdctl(machine, "put /x y")
     [alarm] = await list_alarms(machine)

@@ -99,7 +99,7 @@ class Reconfigurations(RuleBasedStateMachine):
         if not contacted.up or contacted.learner:
             return
         try:
-            change(contacted)  # type: ignore[operator]
+            change(contacted)
         except EtcdError:
             assert self.etcd_cluster.has_quorum() == before
         else:

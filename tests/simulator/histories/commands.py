@@ -84,4 +84,4 @@ class _Countdown(Watch):
             return Runner(journal, self.graph(graph), *rest)
 
         engine: Any = core.engine.run
-        os.fsync, engine.Runner = fsync, runner  # type: ignore[assignment]
+        os.fsync, engine.Runner = fsync, runner

@@ -79,7 +79,7 @@ def try_histories(begin: Begin, part: str, histories: int, steps: int) -> None:
         report_multiple_bugs=False,
     )
     seeded = seed(f"{SEED}{part}")(begin)
-    run_state_machine_as_test(seeded, settings=chosen)  # type: ignore[arg-type]
+    run_state_machine_as_test(seeded, settings=chosen)
 
 
 @pytest.mark.timeout(900)

@@ -17,14 +17,14 @@ from tests.simulator.kubernetes.running import Running, cluster
 
 
 async def running_pod(running: Running, name: str = "web", **spec: object) -> tuple[Hooks, Object]:
-    pod_template = template(**{"image": "nginx:1.29", **spec})  # type: ignore[arg-type]
+    pod_template = template(**{"image": "nginx:1.29", **spec})
     running.objects.create("pods", {"metadata": {"name": name, "namespace": "default"}, "spec": pod_template["spec"]})
     pods = await running.until("pods", lambda pods: pods[0]["status"]["phase"] == "Running")
     return KubeletHooks(running.fleet), pods[0]
 
 
 async def read(hooks: Hooks, pod: Object, **options: object) -> list[str]:
-    pieces = hooks.logs(pod, "main", LogOptions(**options))  # type: ignore[arg-type]
+    pieces = hooks.logs(pod, "main", LogOptions(**options))
     return b"".join([piece async for piece in pieces]).decode().splitlines()
 
 

@@ -56,7 +56,7 @@ async def twin(tmp_path: Path) -> AsyncIterator[Served]:
 
 async def node_rows(listing: Listing, url: str) -> list[Target]:
     """The rows, once all three are those of this server."""
-    async with aclosing(listing.changes()) as changes:  # type: ignore[type-var]
+    async with aclosing(listing.changes()) as changes:
         async for _ in changes:
             if [row.origin.split()[0] for row in listing.rows.values()] == [url] * 3:
                 break
@@ -77,7 +77,7 @@ async def test_a_row_of_the_former_cluster_hits_nothing(
         assert (finished.failed, "points to another server or authority" in finished.text) == (1, True)
         now = await node_rows(listing, twin.url)
     assert {target.uid for target in shown}.isdisjoint(target.uid for target in now)
-    assert not any(target.row.spec.unschedulable for target in now)  # type: ignore[attr-defined]
+    assert not any(target.row.spec.unschedulable for target in now)
 
 
 async def test_a_new_authority_alone_is_another_cluster(

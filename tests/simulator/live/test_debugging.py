@@ -27,8 +27,8 @@ DISTROLESS = "gcr.io/distroless/static:nonroot"
 def debugging(alpha: World, tmp_path: Path) -> Debugging:
     """Debug containers with the simulated kubelets' own shells."""
     hooks = KubeletHooks(alpha.running.fleet)
-    alpha.served.kubelets.execute = hooks.execute  # type: ignore[method-assign]
-    alpha.served.kubelets.attach = hooks.attach  # type: ignore[method-assign]
+    alpha.served.kubelets.execute = hooks.execute
+    alpha.served.kubelets.attach = hooks.attach
     live = alpha.live
     return Debugging(live._connections, Journal(alpha.store), DebugPods(tmp_path / "home"), live.check_allowed)
 
@@ -36,7 +36,7 @@ def debugging(alpha: World, tmp_path: Path) -> Debugging:
 async def started(debugging: Debugging, target: Target, **options: str) -> tuple[list[str], DebugSession]:
     messages: list[str] = []
     async with asyncio.timeout(20):
-        async for step in debugging.start(target, **options):  # type: ignore[arg-type]
+        async for step in debugging.start(target, **options):
             if isinstance(step, Progress):
                 messages.append(step.text)
             else:

@@ -225,7 +225,7 @@ async def test_a_read_only_environment_refuses_changes(alpha: World) -> None:
 async def test_a_denied_access_review_refuses_the_operation(alpha: World) -> None:
     web = await alpha.deploy(replicas=1)
     async with alpha.served.cluster("guest", "guests") as guest:
-        alpha.live._connections.opened.reviews._cluster = guest  # type: ignore[attr-defined]
+        alpha.live._connections.opened.reviews._cluster = guest
         with pytest.raises(Refusal, match="you may not patch deployments in namespace default"):
             await alpha.perform("restart", web)
     assert (await alpha.backend.journal.find(JournalQuery(action="restart"))) == []

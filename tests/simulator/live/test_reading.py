@@ -164,7 +164,7 @@ def _names(targets: object, kind: str = "") -> set[str]:
 
 
 async def _until(listing: Listing, done: Callable[[], bool]) -> None:
-    async with asyncio.timeout(10), aclosing(listing.changes()) as changes:  # type: ignore[type-var]
+    async with asyncio.timeout(10), aclosing(listing.changes()) as changes:
         async for _ in changes:
             if done():
                 return

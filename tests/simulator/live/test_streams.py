@@ -90,7 +90,7 @@ async def test_a_shell_opens_in_the_default_container(alpha: World) -> None:
         entered.append((pod["metadata"]["name"], container))
         return 0
 
-    alpha.served.kubelets.execute = execute  # type: ignore[method-assign]
+    alpha.served.kubelets.execute = execute
     for name in ("plain", "marked"):
         async with asyncio.timeout(10), alpha.live.shell(alpha.target(POD, name)) as terminal:
             assert [piece async for piece in terminal.output()] == []

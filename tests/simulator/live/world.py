@@ -159,7 +159,7 @@ def with_tar(served: Served, directory: Path) -> None:
         await streams.stderr(errors)
         return process.returncode or 0
 
-    served.kubelets.execute = execute  # type: ignore[method-assign]
+    served.kubelets.execute = execute
 
 
 def _deployed(store: Store) -> None:

@@ -6,11 +6,9 @@ import asyncio
 import os
 from collections.abc import AsyncGenerator
 from pathlib import Path
-from typing import cast
 
 import pytest
 
-from core.machines.ssh.connection import Connection
 from core.machines.ssh.login_shell import Chunks, prepend_script
 from core.support.programs import Completed
 
@@ -43,7 +41,7 @@ class LocalShell:
         yield out
 
 
-HERE = cast("Connection", LocalShell())
+HERE = LocalShell()
 
 
 @pytest.fixture

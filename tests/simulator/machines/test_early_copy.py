@@ -7,7 +7,7 @@ import random
 import shutil
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any, cast
+from typing import Any
 
 import pytest
 
@@ -79,7 +79,7 @@ def tree(source: Path) -> Path:
 
 @pytest.mark.parametrize("change", CHANGES)
 async def test_the_real_script_catches_up(tree: Path, tmp_path: Path, change: str) -> None:
-    there = cast("Connection", Moved(tmp_path, tmp_path / "there"))
+    there = Moved(tmp_path, tmp_path / "there")
     copy = await EarlyCopy.begin(HERE, there, str(tree))
     CHANGES[change](tree)
     assert await copy.finish("7 uid") == ""

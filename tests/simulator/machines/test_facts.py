@@ -53,7 +53,7 @@ async def test_large_programs_and_trees_have_checksums(link: Connection, machine
     machine.files.write("/opt/cni/bin/bridge", content, 0o755)
     facts = await gather(link, DesiredState(binaries=(Binary("/opt/cni/bin", "cni", "1", "bin/"),)))
     assert facts.paths["/opt/cni/bin/bridge"].sha256 == hashlib.sha256(content).hexdigest()
-    assert machine.files.entry("/opt/cni/bin/bridge").content is None  # type: ignore[union-attr]
+    assert machine.files.entry("/opt/cni/bin/bridge").content is None
 
 
 async def test_settings_modules_and_packages_are_reported(link: Connection, machine: Machine) -> None:

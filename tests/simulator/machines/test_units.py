@@ -86,7 +86,7 @@ async def test_an_exited_program_is_restarted_according_to_its_unit(machine: Mac
     for name, policy in (("always", "always"), ("failing", "on-failure"), ("never", "no")):
         app.install(machine, name, Restart=policy, RestartSec="10ms")
         await machine.units.start(name)
-        await _until(lambda unit=f"{name}.service": app.runs(unit))  # type: ignore[misc]
+        await _until(lambda unit=f"{name}.service": app.runs(unit))
         app.RUNNING[f"{name}.service"].pop().context.exited(0, "leaving")
     await _until(lambda: app.runs("always.service"))
     assert [machine.units.status(name).state.active for name in ("failing", "never")] == ["inactive", "inactive"]

@@ -39,7 +39,7 @@ async def prune(lab: Lab) -> None:
     async with observed(lab) as context, open_engine(await context.connections.get("box")) as engine:
         for identity, name in (await engine.running_containers()).items():
             await engine.remove(identity, name)
-        await DockerVolume(engine.docker, "stock").delete()  # type: ignore[no-untyped-call]
+        await DockerVolume(engine.docker, "stock").delete()
 
 
 @pytest.mark.parametrize("name", ["alpha/default/ledger", "box/stock"])

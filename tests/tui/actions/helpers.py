@@ -35,7 +35,7 @@ ETCD = EtcdView(
 
 def performed(fake: FakeBackend) -> list[tuple[object, list[str], object]]:
     """The performed operations as action, object names and arguments."""
-    return [(call[1], [target.name for target in call[2]], call[3]) for call in fake.live.called("perform")]  # type: ignore[attr-defined]
+    return [(call[1], [target.name for target in call[2]], call[3]) for call in fake.live.called("perform")]
 
 
 async def open_deployments(driven: Driven) -> None:

@@ -70,7 +70,7 @@ async def test_a_key_of_an_action_for_other_kinds_is_free(fake: FakeBackend, tmp
         await show(driven, "nodes")
         await driven.press("X")
         await driven.until(lambda: isinstance(driven.app.screen, AskScreen))
-        assert "Drain" in driven.app.screen.question.title  # type: ignore[attr-defined]
+        assert "Drain" in driven.app.screen.question.title
 
 
 @pytest.mark.parametrize("keymap", KEYMAPS)

@@ -42,7 +42,7 @@ async def test_the_user_chooses_one_of_several_containers(
         await open_container_list(driven, key)
         await driven.press("down", "enter")
         await driven.until(lambda: bool(fake.live.called(call)))
-        assert [call_made[1].container for call_made in fake.live.called(call)] == ["cache"]  # type: ignore[attr-defined]
+        assert [call_made[1].container for call_made in fake.live.called(call)] == ["cache"]
 
 
 async def test_files_are_copied_from_the_chosen_container(console: Open, fake: FakeBackend) -> None:
@@ -53,7 +53,7 @@ async def test_files_are_copied_from_the_chosen_container(console: Open, fake: F
         await opened_form(driven)
         await driven.press(*"/from", "down", *"here", "enter")
         await driven.until(lambda: bool(fake.live.called("perform")))
-        assert [call_made[2][0].container for call_made in fake.live.called("perform")] == ["site"]  # type: ignore[index]
+        assert [call_made[2][0].container for call_made in fake.live.called("perform")] == ["site"]
 
 
 async def test_a_container_selected_in_the_tree_is_used(console: Open, fake: FakeBackend) -> None:
@@ -62,4 +62,4 @@ async def test_a_container_selected_in_the_tree_is_used(console: Open, fake: Fak
         await driven.select("lab", "alpha", "web", replica.name)
         await driven.press("right", "down", "s")
         await driven.until(lambda: bool(fake.live.called("shell")))
-        assert [call_made[1].container for call_made in fake.live.called("shell")] == ["site"]  # type: ignore[attr-defined]
+        assert [call_made[1].container for call_made in fake.live.called("shell")] == ["site"]

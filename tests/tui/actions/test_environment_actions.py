@@ -169,7 +169,7 @@ async def test_a_refusal_by_the_core_is_shown_completely(console: Open, fake: Fa
 
 
 async def test_an_unexpected_error_is_shown_and_the_console_continues(console: Open, fake: FakeBackend) -> None:
-    fake.failures["deploy"] = ValueError("boom")  # type: ignore[assignment]
+    fake.failures["deploy"] = ValueError("boom")
     async with console() as driven:
         await driven.press("D")
         await dialog(driven)

@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-from typing import cast
-
 import pytest
 
 from core.api.live.access import AccessRule, AccessRules
-from core.api.objects import Right, Target
+from core.api.objects import Right
 from core.api.operations import Finished, Progress
 from core.kube.tables.kinds import POD
 from core.model.schema.guardrails import Guardrail, Guardrails
@@ -209,7 +207,7 @@ async def test_guardrails_hide_an_action_or_ask_for_the_name(console: Open, fake
         await driven.press(*"queue", "enter")
         await driven.until(lambda: bool(fake.live.called("perform")))
         objects = fake.live.called("perform")[0][2]
-        assert [target.confirmed for target in cast("tuple[Target, ...]", objects)] == ["queue"]
+        assert [target.confirmed for target in objects] == ["queue"]
 
 
 async def test_read_only_shows_a_badge_and_refuses_changes(console: Open, fake: FakeBackend) -> None:
@@ -239,7 +237,7 @@ async def test_an_error_while_listing_clusters_is_reported(console: Open, fake: 
     async def broken() -> list[object]:
         raise Trouble("the store is locked")
 
-    fake.live.clusters = broken  # type: ignore[method-assign,assignment]
+    fake.live.clusters = broken
     async with console() as driven:
         await driven.until(lambda: driven.notice == "cannot list the clusters: the store is locked")
         assert not driven.app.screen.query(Answer)

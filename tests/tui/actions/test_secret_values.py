@@ -81,7 +81,7 @@ async def test_a_pods_secret_variables_are_shown_only_on_request(console: Open, 
         page = VariablesScreen(driven.app.shared, Target(ClusterRef("lab", "alpha"), POD, "web", "default"))
         await driven.app.push_screen(page)
         for shown in ("[hidden]", "hunter2"):
-            await driven.until(lambda shown=shown: shown in page.text)  # type: ignore[misc]
+            await driven.until(lambda shown=shown: shown in page.text)
             await driven.press("x")
         await driven.until(lambda: "[hidden]" in page.text)
         fake.live.failures["reveal"] = Refusal("a guardrail refuses this")

@@ -124,4 +124,4 @@ async def test_a_guardrail_asks_for_what_would_be_removed(
         assert not fake.live.called("perform")
         await driven.press(*"yes", "enter")
         await driven.until(lambda: bool(fake.live.called("perform")))
-        assert fake.live.called("perform")[0][2][0].confirmed == "yes"  # type: ignore[index]
+        assert fake.live.called("perform")[0][2][0].confirmed == "yes"

@@ -107,7 +107,7 @@ def jobs() -> ComponentStatus:
 
 def lab(status: str = "ready", **parts: object) -> EnvironmentStatus:
     """The environment that is deployed on this machine."""
-    components = (alpha(**parts), web(), jobs())  # type: ignore[arg-type]
+    components = (alpha(**parts), web(), jobs())
     return EnvironmentStatus("lab", status, "simulated", True, components, deployed=status != "new", taken=NOON)
 
 

@@ -70,7 +70,7 @@ def test_what_is_found_is_what_is_shown(
     search.search_for(query)
     style.highlights = [(query.places, "match")]
     assert chosen in search.matches
-    assert search.matches == [number for number in range(len(lines)) if "match" in dict(map(reversed, shown(number)))]  # type: ignore[arg-type]
+    assert search.matches == [number for number in range(len(lines)) if "match" in dict(map(reversed, shown(number)))]
 
 
 @given(TEXTS, st.integers(20, 60))
@@ -121,7 +121,7 @@ async def test_the_colours_of_programs_can_be_switched_off_for_all_logs(console:
 async def test_programs_colours_are_readable_on_every_theme(console: Open, theme: str) -> None:
     async with console() as driven:
         driven.app.theme = theme
-        tones = tone_styles(driven.app)  # type: ignore[arg-type]
+        tones = tone_styles(driven.app)
         background = Color.parse(driven.app.theme_variables["background"])
         chosen = [f"{fore};{back}" for fore in (30, 31, 34, 37, 93, 97) for back in (40, 41, 47, 49, 103, 107)]
         chosen += ["38;2;255;255;255;48;2;250;250;250", "38;2;0;0;90", "38;5;230", "38;5;17", "7;37;47", "38;5;16"]
@@ -136,4 +136,4 @@ async def test_programs_colours_are_readable_on_every_theme(console: Open, theme
 def test_the_terminals_own_palette_keeps_its_sixteen_colours() -> None:
     tones = {"bad": Style(color="red"), "text": Style(color="default")}
     ((_, program_style),) = colour_runs("0:38;2;200;10;10")
-    assert themed(program_style, tones, TerminalColor.default()).color == TerminalColor.parse("red")  # type: ignore[arg-type]
+    assert themed(program_style, tones, TerminalColor.default()).color == TerminalColor.parse("red")

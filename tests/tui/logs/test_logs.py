@@ -214,7 +214,7 @@ async def test_digits_switch_tabs_also_in_a_log(console: Open) -> None:
         await open_logs(driven, *WEB)
         for key, tab in (("2", "endpoints"), ("4", "logs"), ("1", "overview")):
             await driven.press(key)
-            await driven.until(lambda tab=tab: driven.main.pane.tab == tab)  # type: ignore[misc]
+            await driven.until(lambda tab=tab: driven.main.pane.tab == tab)
 
 
 async def test_one_key_cycles_through_all_containers(console: Open, fake: FakeBackend) -> None:
@@ -224,7 +224,7 @@ async def test_one_key_cycles_through_all_containers(console: Open, fake: FakeBa
         for name in ("prepare", "site", "debug"):
             fake.live.records = [record(replace(X2, container=name), 1, "alone")]
             await driven.press("a")
-            await driven.until(lambda name=name: f"container {name}" in driven.content)  # type: ignore[misc]
+            await driven.until(lambda name=name: f"container {name}" in driven.content)
             assert query_of(fake).container == name
         await driven.press("a", "a", "a")
         await driven.until(lambda: "container site" in driven.content)
@@ -297,7 +297,7 @@ async def test_a_paused_log_keeps_its_position_when_old_lines_are_dropped(consol
     async with console() as driven:
         await open_logs(driven, *WEB)
         view = log_of(driven)
-        view.buffer.__init__(1000)  # type: ignore[misc]
+        view.buffer.__init__(1000)
         view.add([])
         view.clear()
         fake.live.coming.put_nowait([record(K8, number, f"line {number}") for number in range(1000)])

@@ -45,7 +45,7 @@ def page(
     ],
 )
 def test_the_headline_says_whether_it_answers(fields: dict[str, object], text: str) -> None:
-    application = replace(ApplicationStatus("site", True), **fields)  # type: ignore[arg-type]
+    application = replace(ApplicationStatus("site", True), **fields)
     assert f" {text}, 2 of 2 pods" in page(Profile((SITE,)), replace(web(), applications=(application,)))[0]
 
 

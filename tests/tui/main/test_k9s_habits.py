@@ -166,7 +166,7 @@ async def test_kill_deletes_with_a_grace_period_of_one_second(console: Open, kub
         await asks(driven, "Delete")
         await driven.pilot.click("#yes")
         await driven.until(lambda: bool(performed(kubeconfig)))
-        assert performed(kubeconfig)[0][2]["grace"] == 1  # type: ignore[index]
+        assert performed(kubeconfig)[0][2]["grace"] == 1
 
 
 async def test_the_keymap_moves_between_tables_and_changes_nothing(console: Open, kubeconfig: FakeBackend) -> None:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any, cast
 from unittest.mock import Mock
 
 from core.api.live.contexts import LoginEvent
@@ -33,5 +32,5 @@ async def test_a_question_without_a_terminal_ends_the_login(console: Open, kubec
     events = kubeconfig.contexts.login_events
     terminal = Mock(status=None, stop=lambda: events.put_nowait(LoginEvent("prod", "failed", "cancelled")))
     async with console((80, 24)) as driven:
-        events.put_nowait(LoginEvent("prod", "asks", "aws", cast(Any, terminal)))
+        events.put_nowait(LoginEvent("prod", "asks", "aws", terminal))
         await driven.until(lambda: "aws asks for input, but the console does not run in a terminal" in driven.notice)

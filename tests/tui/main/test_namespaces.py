@@ -84,7 +84,7 @@ async def test_the_console_starts_in_the_namespace_of_its_last_session(
     store(home, f"not JSON\n[]\n{STORED.replace('[', '[1, ')}{STORED}")
     async with console(arguments=arguments) as driven:
         await shows(driven, *table)
-        assert {call[1].namespaces for call in fake.live.called("listing")} == {table[1:]}  # type: ignore[attr-defined]
+        assert {call[1].namespaces for call in fake.live.called("listing")} == {table[1:]}
         await command(driven, "ctx test")
         await driven.until(lambda: last_query(fake).clusters == (TEST,))
         await shows(driven, "pods")

@@ -73,11 +73,11 @@ async def test_one_key_cycles_through_the_views_of_a_workspace(console: Open, fa
             lambda: (view := objects_tab(driven).view) is not None and view.query.namespaces == ("default",)
         )
         await driven.press("f2")
-        await driven.until(lambda: objects_tab(driven).view.query.resource == "nodes")  # type: ignore[union-attr]
+        await driven.until(lambda: objects_tab(driven).view.query.resource == "nodes")
         assert "shop, 2 of 2: :nodes" in driven.notice
         depth = len(objects_tab(driven)._views)
         await driven.press("f2")
-        await driven.until(lambda: objects_tab(driven).view.query.resource == "pods")  # type: ignore[union-attr]
+        await driven.until(lambda: objects_tab(driven).view.query.resource == "pods")
         assert len(objects_tab(driven)._views) == depth - 1, "it returns to the table instead of opening it again"
         await driven.main.prompt.commands.run("workspace other")
         assert "workspace other does not exist; available: shop" in driven.notice

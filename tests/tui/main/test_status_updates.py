@@ -137,5 +137,5 @@ async def test_a_screen_can_be_resized_repeatedly(console: Open, size: tuple[int
     async with console(size) as driven:
         for columns, lines in [(40, 10), (160, 45), (80, 24), (200, 60)]:
             await driven.pilot.resize_terminal(columns, lines)
-            await driven.until(lambda expected=columns: driven.main.size.width == expected)  # type: ignore[misc]
+            await driven.until(lambda expected=columns: driven.main.size.width == expected)
             assert "alpha" in driven.tree

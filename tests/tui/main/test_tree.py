@@ -24,7 +24,7 @@ NOTHING: frozenset[tuple[str, ...]] = frozenset()
 
 
 def lines_of(status: EnvironmentStatus, **parts: object) -> dict[str, TreeLine]:
-    branch = replace(Branch(status, live=True), **parts)  # type: ignore[arg-type]
+    branch = replace(Branch(status, live=True), **parts)
     return {line.key[-1]: line for line in tree_lines([branch], NOTHING, "", NOON)}
 
 

@@ -201,6 +201,6 @@ async def test_an_object_of_any_kind_is_found_and_opened_in_its_table(console: O
         await driven.until(lambda: isinstance(driven.app.screen, FindScreen))
         await driven.until(lambda: "3 found" in screen_text(driven))
         assert fake.search.calls == [("find", SearchQuery("web", (ALPHA,)))]
-        assert [row.hit.rank for row in driven.app.screen.lines.table.rows] == [100, 0, 600]  # type: ignore[attr-defined]
+        assert [row.hit.rank for row in driven.app.screen.lines.table.rows] == [100, 0, 600]
         await driven.press("enter")
         await driven.until(lambda: bool(fake.live.called("listing")) and selected_name(driven) == "web")

@@ -55,7 +55,7 @@ async def test_the_journal_lists_filters_opens_copies_and_saves(console: Open, f
         text = driven.app.screen.query_one("#text", LineView)
         await driven.until(lambda: "full text" in text_of(text))
         await driven.press("escape", "slash", *"scale", "enter")
-        await driven.until(lambda: fake.live.called("journal")[-1][1].text == "scale")  # type: ignore[attr-defined]
+        await driven.until(lambda: fake.live.called("journal")[-1][1].text == "scale")
         await driven.press("S")
         notice = driven.app.screen.query_one(NoticeLine)
         await driven.until(lambda: notice.text.startswith("saved: "))

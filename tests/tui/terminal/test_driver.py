@@ -8,10 +8,8 @@ import tty
 from collections.abc import AsyncIterator
 from queue import Queue
 from threading import Thread
-from typing import cast
 
 import pytest
-from textual.app import App
 from textual.events import Key, Paste
 from textual.message import Message
 
@@ -24,7 +22,7 @@ class Reader(BlockingDriver):
     """Reads from a given file and records the messages."""
 
     def __init__(self, fileno: int) -> None:
-        super().__init__(cast("App[None]", None))
+        super().__init__(None)
         self.fileno = fileno
         self.messages: Queue[Message] = Queue()
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Any, cast
 
 import pytest
 
@@ -13,7 +12,7 @@ from core.support.errors import Trouble
 from tui.terminal import handover as terminal
 from tui.terminal.editor import edit_text
 
-APP = cast("Any", None)
+APP = None
 
 
 @pytest.fixture

@@ -121,7 +121,7 @@ async def test_no_text_is_laid_out_for_a_width_of_one(console: Open, fake: FakeB
 
         screen = TextScreen(driven.main.shared, "long", read)
         build = screen._build_lines
-        screen._build_lines = lambda width: widths.append(width) or build(width)  # type: ignore[method-assign, func-returns-value]
+        screen._build_lines = lambda width: widths.append(width) or build(width)
         driven.app.push_screen(screen)
         await driven.until(lambda: driven.app.screen is screen and screen.text != "" and len(widths) > 1)
         assert min(widths) > 20

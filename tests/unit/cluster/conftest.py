@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
-from typing import Any, NoReturn, cast
+from typing import Any, NoReturn
 
 import pytest
 
@@ -12,11 +12,9 @@ from core.cluster.context import ClusterContext
 from core.cluster.spec.blueprint import Blueprint
 from core.cluster.spec.layout import Layout, Node
 from core.cluster.spec.pki import Pki
-from core.machines.artifacts import Artifacts
 from core.machines.ssh.connections import Connections
 from core.model.schema.cluster import KubernetesCluster
 from core.providers.base import CloudMachine
-from core.providers.ownership import Ownership
 from core.store.machines import MachineRecord
 from core.store.store import Store
 
@@ -63,12 +61,12 @@ def make_context(store: Store, tmp_path: Path) -> MakeContext:
             blueprint=blueprint,
             cloud=cloud,
             connections=Connections(_no_access),
-            artifacts=cast("Artifacts", None),
+            artifacts=None,
             store=store,
-            api=cast("Any", None),
+            api=None,
             identity=identity,
             check=lambda name, facts: "",
-            ownership=cast("Ownership", None),
+            ownership=None,
             machines={node.name: machine_of(node) for node in everyone if node.name not in lost},
         )
 

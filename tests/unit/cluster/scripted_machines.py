@@ -31,5 +31,5 @@ class Machines:
 
 
 def connect(context: ClusterContext, machines: Machines) -> ClusterContext:
-    context.connections = machines  # type: ignore[assignment]
+    context.connections = machines
     return context

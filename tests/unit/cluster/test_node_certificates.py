@@ -48,7 +48,7 @@ async def test_an_incomplete_machine_record_is_completed(make_context: MakeConte
     context = make_context([NODE], cloud=OneMachine())
     # The record left by a run that was killed before its provider answered.
     store.machines.upsert(replace(context.identity(NODE), address=None))
-    step = create_step(context, NODE, lambda node: None)  # type: ignore[arg-type, return-value]
+    step = create_step(context, NODE, lambda node: None)
     changes = await step.probe()
     assert [change.action for change in changes] == ["update"]
     await step.apply(changes, quiet)

@@ -90,7 +90,7 @@ def test_everything_that_restarts_a_daemon_waits_for_the_batch_before(make_conte
     ],
 )
 def test_pods_leave_for_new_versions_only(action: str, subject: str, leave: bool) -> None:
-    assert needs_drain([Change("update", "file /etc/hosts"), Change(action, subject)]) is leave  # type: ignore[arg-type]
+    assert needs_drain([Change("update", "file /etc/hosts"), Change(action, subject)]) is leave
 
 
 async def test_a_slow_api_on_a_machine_that_is_up_does_not_end_the_order(

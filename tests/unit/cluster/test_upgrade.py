@@ -98,7 +98,7 @@ def test_what_is_removed_on_the_way_is_listed(make_context: MakeContext) -> None
     class Known:
         table = version_table()
 
-    context.artifacts = Known()  # type: ignore[assignment]
+    context.artifacts = Known()
     notes = removal_notes(context, {"kubernetes": "1.35.12"})
     assert len(notes) == len(version_table().removals["1.36"])
     assert notes[0].startswith("Kubernetes 1.36 removes volumes of type gitRepo")

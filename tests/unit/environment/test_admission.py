@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from pathlib import Path
 from types import SimpleNamespace
-from typing import cast
 
 import pytest
 
@@ -14,7 +13,6 @@ from core.api.home.distributions import DISTRIBUTIONS
 from core.environment.checks.machines import Admission
 from core.model.schema.cluster import KubernetesCluster
 from core.providers.base import MachineSpec
-from core.providers.openstack.objects.offerings import Offerings
 from core.providers.openstack.provider import OpenStackCloud
 from core.providers.systems import SYSTEMS, stated_system
 from core.support.errors import Refusal
@@ -50,7 +48,7 @@ async def test_an_image_is_refused_by_what_it_states() -> None:
         return Image(name, name, properties=(("os_distro", "debian"), ("os_version", name.removeprefix("debian-"))))
 
     cloud = object.__new__(OpenStackCloud)
-    cloud._offerings = cast(Offerings, SimpleNamespace(image=image))
+    cloud._offerings = SimpleNamespace(image=image)
     specs = [
         MachineSpec("lab", "alpha", "worker", "kube-2", Path(), "", options=(("image", name),))
         for name in ("debian-12", "debian-latest", "debian-11")

@@ -10,7 +10,7 @@ import tarfile
 from dataclasses import asdict, replace
 from pathlib import Path
 from types import SimpleNamespace
-from typing import Any, cast
+from typing import Any
 
 import pytest
 
@@ -202,7 +202,5 @@ async def test_only_the_containers_with_the_volume_are_stopped_and_their_kubelet
         return b"runtime-endpoint: unix:///run/containerd/containerd.sock"
 
     volume = replace(LEDGER, persistent_volume="gondolier-ledger")
-    assert await stop_pods(
-        cast("Any", SimpleNamespace(run=answer, read=read)), [volume], lambda text, level="info": None
-    )
+    assert await stop_pods(SimpleNamespace(run=answer, read=read), [volume], lambda text, level="info": None)
     assert stopped == ["kubelet.service", "whole", "part"]

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from types import SimpleNamespace
-from typing import Any, cast
+from typing import Any
 
 from core.engine.step import Change
 from core.environment.cloud_network import cleanup_steps, cloud_network_steps, ports_steps, published_ports
@@ -23,7 +23,7 @@ def endpoint(component: str, port: int, scope: str, port_scope: str, protocol: s
 
 def context(store: Store, cloud: object) -> EnvironmentContext:
     environment = SimpleNamespace(store=store, name="lab", cloud=cloud, machine_specs=list, machines={})
-    return cast("EnvironmentContext", environment)
+    return environment
 
 
 class Cloud:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 from collections import Counter
 from dataclasses import replace
-from typing import Any, cast
 
 import pytest
 
@@ -63,7 +62,7 @@ async def test_a_slow_port_is_asked_less_often_than_the_others() -> None:
 
         ask_there = ask_here
 
-    sampler = Sampler(cast(Any, Answering()), lambda *_: None)
+    sampler = Sampler(Answering(), lambda *_: None)
     sampler.from_here |= {*ways}
     sampler.include(ways)
     running = asyncio.create_task(sampler.run())

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from types import SimpleNamespace
-from typing import Any, cast
 
 import pytest
 
@@ -39,7 +38,7 @@ async def destroyed(
     patch.setattr(ownership, "current_owner", current_owner)
     context = SimpleNamespace(name="lab", store=store, machines=machines, find_machines=find_machines)
     context.cloud = SimpleNamespace(keeps_machines=keeps)
-    await ownership.refuse_destruction(cast("Any", context))
+    await ownership.refuse_destruction(context)
 
 
 async def test_what_is_ours_or_says_nothing_may_go(store: Store, monkeypatch: pytest.MonkeyPatch) -> None:

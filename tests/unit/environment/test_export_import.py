@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from pathlib import Path
-from typing import Any, cast
 
 import pytest
 
@@ -15,7 +14,6 @@ from core.environment.backups.restore_source import RestoreSource, backup_source
 from core.model.document import parse
 from core.providers.factory import ProviderContext, open_provider
 from core.providers.openstack.objects.names import Marks
-from core.providers.openstack.provider import OpenStackCloud
 from core.store import migrations, sealed
 from core.store.keys import keys_directory, open_private_file, write_private
 from core.store.store import Store
@@ -208,8 +206,8 @@ def test_objects_in_a_cloud_keep_the_mark_of_the_home_that_made_them(
 ) -> None:
     def declaration_digest(home: str) -> Marks:
         with Store(tmp_path / home) as store:
-            cloud = open_provider(ProviderContext(parse(text, "lab.yaml"), store, tmp_path, cast("Any", None)))
-        return cast("OpenStackCloud", cloud)._marks
+            cloud = open_provider(ProviderContext(parse(text, "lab.yaml"), store, tmp_path, None))
+        return cloud._marks
 
     server = {"flavor": "m1", "image": "debian", "access": ["192.0.2.0/24"]}
     text, file = document(kind="openstack", cloud="north", **server), str(tmp_path / "lab.export")

@@ -7,7 +7,6 @@ import tarfile
 from contextlib import nullcontext
 from pathlib import Path
 from types import SimpleNamespace
-from typing import Any, cast
 
 import pytest
 
@@ -35,7 +34,7 @@ def archive_of(*members: Member) -> bytes:
 def extract(content: bytes, folder: Path, size: int = 0) -> str:
     stream = SimpleNamespace(read=io.BytesIO(content).read)
     backup = SimpleNamespace(member=lambda name: nullcontext(stream), size_of=lambda name: size)
-    return extract_volume(cast("Any", backup), VOLUME, folder)
+    return extract_volume(backup, VOLUME, folder)
 
 
 def test_files_are_the_users_own_and_links_stay_what_they_were(tmp_path: Path) -> None:

@@ -6,7 +6,6 @@ from collections.abc import AsyncIterator
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
-from typing import cast
 
 import pytest
 
@@ -17,7 +16,6 @@ from core.environment import context as environment_context
 from core.environment.context import EnvironmentContext
 from core.environment.plan.missing_programs import refuse_missing_programs
 from core.machines.artifacts import Artifacts, version_table
-from core.machines.observed import HostFacts
 from core.model.document import parse
 from core.providers.nspawn.provider import NspawnCloud
 from core.providers.openstack.objects.architecture import image_architecture
@@ -67,7 +65,7 @@ async def context(store: Store, mirror: Path) -> AsyncIterator[EnvironmentContex
     store.values.set("lab", "alpha", INSTALLED, VERSIONS)
     opened = EnvironmentContext(store, parse(DOCUMENT))
     opened.load_components()
-    opened.facts = {"kube-1": cast("HostFacts", SimpleNamespace(arch="aarch64"))}
+    opened.facts = {"kube-1": SimpleNamespace(arch="aarch64")}
     yield opened
     await opened.close()
 

@@ -27,7 +27,7 @@ def test_each_text_has_a_scenario() -> None:
 
 def step(name: str, requires: Iterable[str] = (), after: Iterable[str] = (), behind: Iterable[str] = ()) -> Step:
     waits = {"requires": frozenset(requires), "after": frozenset(after), "behind": frozenset(behind)}
-    return Step(name, "", "", Mock(), "", Mock(), Mock(), **waits)  # type: ignore[arg-type]
+    return Step(name, "", "", Mock(), "", Mock(), Mock(), **waits)
 
 
 @pytest.mark.parametrize(

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import Any, cast
 from unittest.mock import AsyncMock, Mock, patch
 
 from core.engine.step import Change, Step
@@ -25,7 +24,7 @@ async def run_step(context: EnvironmentContext, step_id: str) -> list[str]:
 
 async def test_a_cloud_network_that_differed_before_is_not_changed() -> None:
     with opened(REPAIR) as context:
-        cloud = cast("Any", context.cloud)
+        cloud = context.cloud
         cloud.network_changes.return_value = [Change("delete", "rule for port 5432")]
         await limit_to_replacement(context, "kube-3")
         [warning] = await run_step(context, "lab/ground")
@@ -35,7 +34,7 @@ async def test_a_cloud_network_that_differed_before_is_not_changed() -> None:
 
 async def test_a_cloud_network_that_differs_only_for_the_new_machine_is_changed() -> None:
     with opened(REPAIR) as context:
-        cloud = cast("Any", context.cloud)
+        cloud = context.cloud
         await limit_to_replacement(context, "kube-3")
         cloud.network_changes.return_value = [Change("create", "port of kube-3")]
         assert await run_step(context, "lab/ground") == []

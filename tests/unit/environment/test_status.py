@@ -7,12 +7,10 @@ from collections.abc import AsyncIterator
 from contextlib import aclosing
 from dataclasses import replace
 from types import SimpleNamespace
-from typing import cast
 
 import pytest
 
 from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus, InstanceStatus, Truth
-from core.environment.context import EnvironmentContext
 from core.environment.kinds.pod import _pod_condition
 from core.environment.status.watcher import MAX_INTERVAL, RETRY_INTERVAL, StatusWatcher, next_wait
 from core.kube.client.watch import Lost
@@ -24,7 +22,7 @@ READY = EnvironmentStatus("lab", "ready", "simulated", True)
 
 
 async def test_stored_changes_are_yielded_before_a_slow_probe_ends() -> None:
-    watcher = StatusWatcher(cast(EnvironmentContext, SimpleNamespace(clusters={}, existing=None, tenant=SOLE_TENANT)))
+    watcher = StatusWatcher(SimpleNamespace(clusters={}, existing=None, tenant=SOLE_TENANT))
     probed, released = [READY, replace(READY, status="deploying", taken=7)], asyncio.Event()
 
     async def probe() -> EnvironmentStatus:
@@ -68,7 +66,7 @@ async def test_an_api_that_is_lost_is_probed_at_once(monkeypatch: pytest.MonkeyP
 
     monkeypatch.setattr("core.environment.status.watcher.watch", lost)
     context = SimpleNamespace(clusters={"alpha": None}, existing=None, tenant=SOLE_TENANT, api=lambda cluster: api)
-    watcher = StatusWatcher(cast(EnvironmentContext, context))
+    watcher = StatusWatcher(context)
     probed = [READY, replace(READY, trouble="away")]
 
     async def probe() -> EnvironmentStatus:

@@ -56,7 +56,7 @@ def is_back(store: Store) -> bool:
 
 
 def kill_at(monkeypatch: pytest.MonkeyPatch, deletion: int) -> None:
-    discard, calls = discarding.discard_directory, iter(range(9))  # type: ignore[attr-defined]
+    discard, calls = discarding.discard_directory, iter(range(9))
 
     def dying(directory: Path) -> None:
         if next(calls) == deletion:

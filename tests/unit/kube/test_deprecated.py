@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from typing import Any, cast
+from typing import Any
 
-from core.kube.client.api import Cluster
 from core.kube.objects.deprecated_apis import DeprecatedApi, describe_users, requested_apis
 
 METRICS = """\
@@ -39,4 +38,4 @@ class Api:
 
 
 async def test_the_writers_of_objects_are_named() -> None:
-    assert await describe_users(cast("Cluster", Api()), RANGES) == "more by helm"
+    assert await describe_users(Api(), RANGES) == "more by helm"

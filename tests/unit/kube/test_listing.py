@@ -33,7 +33,7 @@ def _listing(cluster: Cluster, kind: Kind = POD, *refs: ClusterRef, **wanted: ob
     async def opened(ref: ClusterRef) -> Cluster:
         return cluster
 
-    return Listing(TableQuery(refs or (ALPHA,), kind.id, **wanted), kind, opened)  # type: ignore[arg-type]
+    return Listing(TableQuery(refs or (ALPHA,), kind.id, **wanted), kind, opened)
 
 
 async def _until(changes: AsyncIterator[TableChanged], done: Callable[[], bool]) -> list[TableChanged]:

@@ -166,7 +166,7 @@ async def test_gathering_needs_one_command(connections: Connections, monkeypatch
 
     async def counted(command: str, *rest: object, **options: object) -> object:
         reported.append(command)
-        return await feed(command, *rest, **options)  # type: ignore[arg-type]
+        return await feed(command, *rest, **options)
 
     monkeypatch.setattr(machine, "feed", counted)
     await gather(machine, DesiredState(packages=("coreutils",), files=(File("/etc/hosts", b""),)))

@@ -6,7 +6,6 @@ import os
 import subprocess
 from pathlib import Path
 from types import SimpleNamespace
-from typing import Any, cast
 
 import pytest
 
@@ -83,4 +82,4 @@ async def test_an_order_to_reboot_that_did_not_arrive_can_be_repeated(monkeypatc
     monkeypatch.setattr(operating_system, "observe_boot", observe)
     monkeypatch.setattr(operating_system, "_ORDER_SECONDS", 0)
     with pytest.raises(Transient, match="the order to reboot has not arrived"):
-        await operating_system.reboot(cast("Any", SimpleNamespace(name="kube-2")), present)
+        await operating_system.reboot(SimpleNamespace(name="kube-2"), present)

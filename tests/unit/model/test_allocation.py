@@ -97,7 +97,7 @@ def test_allocated_ports_stay_when_others_are_added(
 ) -> None:
     before = allocate(first, {})
     requested = [*first, *later]
-    random.shuffle(requested)  # type: ignore[attr-defined]
+    random.shuffle(requested)
 
     after = allocate(requested, before)
 

@@ -66,7 +66,7 @@ def _changed(document: dict[str, Any], path: Path, value: Any) -> dict[str, Any]
     for key in path[:-1]:
         place = place[key]
     place[path[-1]] = value
-    return changed  # type: ignore[no-any-return]
+    return changed
 
 
 def _text(document: dict[str, Any]) -> str:

@@ -129,7 +129,7 @@ def test_the_nearest_endpoint_is_the_same_in_whatever_order_they_come(
 ) -> None:
     all_endpoints = endpoints("web", "site", [published(Scope.PUBLIC)], CLUSTER_IP, gateways)
     shuffled = list(all_endpoints)
-    random.shuffle(shuffled)  # type: ignore[attr-defined]
+    random.shuffle(shuffled)
 
     assert nearest(shuffled, closest, 80) == nearest(all_endpoints, closest, 80)
 

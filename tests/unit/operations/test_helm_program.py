@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from pathlib import Path
-from typing import Any, cast
+from typing import Any
 
 import pytest
 
@@ -15,7 +15,6 @@ from core.kube.client.api import Cluster
 from core.kube.helm.table import ReleaseRow
 from core.kube.rows import Metadata
 from core.kube.tables.kinds import CONFIG_MAP
-from core.operations.home import NodeAccess
 from core.operations.performing.handlers import HANDLERS
 from core.operations.performing.operation import Operation
 from core.support.errors import Refusal, Trouble
@@ -56,7 +55,7 @@ async def run(action: str, **arguments: Any) -> tuple[str, list[str]]:
         said.append(text)
 
     cluster = Cluster(kubeconfig("https://10.0.0.1:6443"), "alpha", context="alpha")
-    operation = Operation(cluster, cast(NodeAccess, None), WEB, arguments, report)
+    operation = Operation(cluster, None, WEB, arguments, report)
     return await HANDLERS[action](operation), said
 
 

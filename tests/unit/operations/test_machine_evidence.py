@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator, Sequence
 from dataclasses import dataclass, field
-from typing import Any, cast
 
 import pytest
 
@@ -41,7 +40,7 @@ class Machine:
     async def inspect_units(self, ref: ClusterRef, name: str, units: Sequence[str]) -> list[UnitReport]:
         if self.away:
             raise Unreachable("port 22 refuses connections", where=name)
-        return [await inspect_unit(cast("Any", self), ref, unit) for unit in units]
+        return [await inspect_unit(self, ref, unit) for unit in units]
 
     async def run(self, command: str) -> Answer:
         return Answer(self.states.get(command.split()[2], "active") + "\n")
@@ -55,7 +54,7 @@ class Machine:
 async def asked(machine: Machine, *findings: Finding, target: Target = NODE_2) -> Diagnosis:
     reason = findings[0].text if findings else "node kube-2 is healthy"
     health = "bad" if findings else "good"
-    return await add_machine_evidence(machine, Diagnosis(target, health, reason, findings))  # type: ignore[arg-type]
+    return await add_machine_evidence(machine, Diagnosis(target, health, reason, findings))
 
 
 async def test_a_crashing_kubelet_is_told_with_its_error_once() -> None:

@@ -6,7 +6,6 @@ import shlex
 from collections.abc import AsyncGenerator
 from dataclasses import replace
 from pathlib import Path
-from typing import cast
 
 import pytest
 
@@ -15,7 +14,6 @@ from core.api.objects import ClusterRef
 from core.backend.machines.ssh_command import ssh_command
 from core.backend.machines.unit_logs import record, unit_log
 from core.machines.ssh.access import Access
-from core.machines.ssh.connection import Connection
 from core.support.errors import Refusal, Trouble, Unreachable
 
 ALPHA = ClusterRef("lab", "alpha")
@@ -98,7 +96,7 @@ class _Machine:
 
 async def test_a_journal_ends_if_it_is_not_followed() -> None:
     machine = _Machine("1.5 h etcd[1]: one", "2.5 h etcd[1]: two")
-    log = unit_log(cast(Connection, machine), ALPHA, "etcd", tail=10, follow=False)
+    log = unit_log(machine, ALPHA, "etcd", tail=10, follow=False)
     records = [entry async for batch in log for entry in batch]
     assert [entry.text for entry in records] == ["one", "two"]
     assert "--follow" not in machine.commands[0]
@@ -107,7 +105,7 @@ async def test_a_journal_ends_if_it_is_not_followed() -> None:
 
 async def test_a_journal_is_read_from_a_given_time() -> None:
     machine = _Machine("1.5 h etcd[1]: one")
-    log = unit_log(cast(Connection, machine), ALPHA, "etcd", tail=None, since=1_700_000_000.4, follow=False)
+    log = unit_log(machine, ALPHA, "etcd", tail=None, since=1_700_000_000.4, follow=False)
     assert len([entry async for batch in log for entry in batch]) == 1
     assert "--unit=etcd --since=@1700000000 --lines=all" in machine.commands[0]
 
@@ -131,7 +129,7 @@ async def test_a_lost_connection_neither_loses_nor_repeats_lines(monkeypatch: py
     machine = _Flaky(
         "1.9 h etcd[1]: old", "2.1 h etcd[1]: twin", "2.1 h etcd[1]: twin", "2.1 h etcd[1]: twin", "3.0 h etcd[1]: new"
     )
-    log = unit_log(cast(Connection, machine), ALPHA, "etcd", tail=10, follow=True)
+    log = unit_log(machine, ALPHA, "etcd", tail=10, follow=True)
     records = [entry async for batch in log for entry in batch]
     assert [entry.text for entry in records if entry.kind == "line"] == ["old", "twin", "twin", "twin", "new"]
     events = [(entry.kind, entry.text) for entry in records if entry.kind != "line"]
@@ -141,7 +139,7 @@ async def test_a_lost_connection_neither_loses_nor_repeats_lines(monkeypatch: py
 
 async def test_lines_are_returned_before_the_error() -> None:
     machine = _Machine("1.5 h etcd[1]: one", trouble=Trouble("the connection was lost"))
-    log = unit_log(cast(Connection, machine), ALPHA, "etcd", tail=10, follow=True)
+    log = unit_log(machine, ALPHA, "etcd", tail=10, follow=True)
     assert [entry.text for entry in await anext(log)] == ["one"]
     with pytest.raises(Trouble, match="lost"):
         await anext(log)
@@ -149,4 +147,4 @@ async def test_lines_are_returned_before_the_error() -> None:
 
 async def test_an_invalid_unit_name_is_refused() -> None:
     with pytest.raises(Refusal, match="not a valid unit name"):
-        await anext(unit_log(cast(Connection, _Machine()), ALPHA, "etcd; rm", tail=1, follow=False))
+        await anext(unit_log(_Machine(), ALPHA, "etcd; rm", tail=1, follow=False))

@@ -20,7 +20,7 @@ OURS = Mark("0" * 12, "ada@desk:/home/ada", "site", "alpha", "kube-1", fingerpri
 
 def marked(**changes: object) -> HostFacts:
     """A machine with our mark, except for some fields."""
-    return host(mark=replace(OURS, **changes).text)  # type: ignore[arg-type]
+    return host(mark=replace(OURS, **changes).text)
 
 
 @pytest.mark.parametrize(

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import Any, cast
+from typing import Any
 
 import pytest
 
 from core.engine.step import Change, Level
 from core.machines.observed import HostFacts
-from core.providers.machine_context import MachineContext, Node
+from core.providers.machine_context import Node
 from core.providers.provisioning import MIN_FREE_SPACE, check_host, ssh_step
 from core.support.errors import Refusal, Trouble, Unreachable
 from tests.unit.providers.host_facts import NOW, host
@@ -105,7 +105,7 @@ def quiet(text: str, level: Level = "info") -> None:
 async def reached(machine: Machine, report: Callable[..., None] = quiet) -> None:
     """Apply the step that waits for SSH."""
     changes: Sequence[Change] = [Change("wait", "SSH on kube-2", after="connection refused")]
-    apply: Any = ssh_step(cast(MachineContext, Context(machine)), NODE)
+    apply: Any = ssh_step(Context(machine), NODE)
     await apply(changes, report)
 
 

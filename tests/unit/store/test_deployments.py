@@ -106,7 +106,7 @@ def test_a_components_lines_are_read_over_all_deployments_in_order(store: Store,
 
 def test_an_intent_without_an_outcome_is_unfinished(store: Store, deployment: Deployment) -> None:
     events = [("a", "intent"), ("b", "intent"), ("c", "unchanged"), ("a", "done"), ("d", "intent"), ("d", "failed")]
-    store.journal.append(deployment.id, [entry(deployment, step, event) for step, event in events])  # type: ignore[arg-type]
+    store.journal.append(deployment.id, [entry(deployment, step, event) for step, event in events])
     assert [intent.step for intent in store.journal.unfinished(deployment.id)] == ["b"]
 
 

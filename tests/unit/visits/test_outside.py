@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 from types import SimpleNamespace
-from typing import cast
 
 from core.environment.visits.outside import stale_ipv6
-from core.machines.observed import HostFacts
 
-GATEWAY = cast("HostFacts", SimpleNamespace(addresses=("192.0.2.1", "2001:db8::1")))
+GATEWAY = SimpleNamespace(addresses=("192.0.2.1", "2001:db8::1"))
 
 
 def test_neither_a_gateways_address_nor_one_that_dns64_has_made_up_is_stale() -> None:

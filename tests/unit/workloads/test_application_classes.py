@@ -57,7 +57,7 @@ def test_a_class_defines_its_container_from_parameters() -> None:
     (pod,) = declare("{name: gondola, catalogue: boat, parameters: {seats: 4}}").pods()
     (gondola,) = pod.applications
     assert (gondola.image, gondola.env["SEATS"], gondola.ports[0].port) == ("boat:1.0", "4", 80)
-    assert gondola.env["KEY"].kind == "generated"  # type: ignore[union-attr]
+    assert gondola.env["KEY"].kind == "generated"
 
 
 @pytest.mark.parametrize(

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from pathlib import Path
 from types import SimpleNamespace
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, Any
 
 import pytest
 
@@ -27,7 +27,7 @@ from core.workloads.docker.engine import Engine
 from core.workloads.docker.placement import allocated_ports, place_applications
 
 if TYPE_CHECKING:
-    from aiodocker import Docker
+    pass
 from tests.unit.cluster.registry_certificates import certificate
 
 OWNER = labels.Owner("lab", "box")
@@ -185,7 +185,7 @@ async def test_the_containers_network_has_the_machines_mtu() -> None:
     async def create(body: Mapping[str, Any]) -> None:
         created.append(body)
 
-    engine = Engine(cast("Docker", SimpleNamespace(networks=SimpleNamespace(create=create))), "box")
+    engine = Engine(SimpleNamespace(networks=SimpleNamespace(create=create)), "box")
     await engine.create_network(OWNER, "10.9.0.0/24", 1450)
     await engine.create_network(OWNER, "10.9.0.0/24", 0)
     assert [network["Options"] for network in created] == [{"com.docker.network.driver.mtu": "1450"}, {}]

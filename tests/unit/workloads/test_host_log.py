@@ -6,11 +6,10 @@ from collections.abc import AsyncGenerator, AsyncIterator, Mapping
 from contextlib import aclosing, asynccontextmanager
 from dataclasses import dataclass, field
 from types import SimpleNamespace
-from typing import Any, cast
+from typing import Any
 
 from core.kube.logs.lines import LogItem, LogLine, LogLost, LogRestarted, LogResumed
 from core.support.errors import Unreachable
-from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.logs import host_log
 
 
@@ -57,7 +56,7 @@ class _Host:
 
 async def _collect(host: _Host, last: str, *applications: str, **options: int) -> list[LogItem]:
     log_items: list[LogItem] = []
-    async with aclosing(host_log(cast(DockerHostContext, host), applications, True, **options)) as batches:
+    async with aclosing(host_log(host, applications, True, **options)) as batches:
         async for batch in batches:
             log_items += batch
             if any(isinstance(item, LogLine) and item.text == last for item in batch):
@@ -107,5 +106,5 @@ async def test_the_first_start_of_a_container_is_not_a_restart() -> None:
 async def test_many_existing_lines_come_in_batches() -> None:
     lines = [stamped(n // 50, str(n)) for n in range(2500)]
     host = _Host({"db": [lines]})
-    async with aclosing(host_log(cast(DockerHostContext, host), ["db"], False)) as batches:
+    async with aclosing(host_log(host, ["db"], False)) as batches:
         assert [len(batch) async for batch in batches] == [1000, 1000, 500]

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, cast
+from typing import Any
 
 import pytest
 
@@ -22,7 +22,6 @@ from core.workloads.passwords import in_database
 from core.workloads.passwords.declared import declared_servers, holds
 from core.workloads.passwords.dialects import Answer, Setter, Shell
 from core.workloads.passwords.in_database import InDatabase
-from core.workloads.passwords.runtime import Runtime
 from core.workloads.variables import ValueSources
 
 EVERYTHING = {"POSTGRES_PASSWORD": "a", "MYSQL_PASSWORD": "b", "MONGO_INITDB_ROOT_PASSWORD": "c"}
@@ -113,7 +112,7 @@ def server(monkeypatch: pytest.MonkeyPatch) -> Database:
 
 def work_for(server: Database, keys: Path, password: str) -> InDatabase:
     [declared] = declared_servers(ValueSources(parse(DOCUMENT % password), lambda _: (), Vault(keys)))
-    return InDatabase(cast(Runtime, server), declared, ships=True)
+    return InDatabase(server, declared, ships=True)
 
 
 def ignore(text: str, level: str = "info") -> None:

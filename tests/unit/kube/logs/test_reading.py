@@ -49,7 +49,7 @@ async def _until(stream: AsyncIterator[Sequence[LogItem]], last: str) -> list[st
 
 
 def _following(cluster: Cluster, **wanted: str) -> aclosing[AsyncGenerator[Sequence[LogItem], None]]:
-    stream = follow(cluster, "default", **wanted)  # type: ignore[arg-type]
+    stream = follow(cluster, "default", **wanted)
     assert isinstance(stream, AsyncGenerator)
     return aclosing(stream)
 

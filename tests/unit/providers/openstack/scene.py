@@ -5,14 +5,13 @@ from __future__ import annotations
 import asyncio
 from dataclasses import replace
 from pathlib import Path
-from typing import Any, cast
+from typing import Any
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from core.model.schema.providers import OpenStack
 from core.providers.base import MachineSpec, OpenPort
-from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.objects.names import MACHINE, Marks
 from core.providers.openstack.provider import OpenStackCloud
 from tests.unit.providers.openstack.fake_cloud import FakeCloud
@@ -75,7 +74,7 @@ class Scene:
         key.write_bytes(private)
         self.project = shared_project()
         self.others = self.project.snapshot()
-        self.calls = cast("Calls", FakeCalls(self.project))
+        self.calls = FakeCalls(self.project)
         self.wanted = OpenStack(cloud="c", access=("192.0.2.0/24",), boot_volume=20, **provider)
         self.specs = [replace(spec(name, **GOOD), host_key=key) for name in ("kube-1", "kube-2")]
         self.report = Report()

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from types import SimpleNamespace
-from typing import Any, cast
+from typing import Any
 
 from core.providers.openstack.addons.leftovers import ClusterLeftovers
-from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.objects.names import Marks
 
 MARKS = Marks("lab", "a" * 12, "b" * 12)
@@ -47,7 +46,7 @@ async def test_an_address_that_was_kept_or_serves_something_else_is_named_and_st
     async def pause(_: float) -> None:
         pass
 
-    leftovers = ClusterLeftovers(cast(Calls, SimpleNamespace(query=call, execute=call)), MARKS, "old", pause)
+    leftovers = ClusterLeftovers(SimpleNamespace(query=call, execute=call), MARKS, "old", pause)
     await leftovers.remove_balancers(lambda text, level="info": lines.append(text))
 
     assert [balancer.name for balancer in balancers] == ["theirs"]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 from types import SimpleNamespace
-from typing import Any, cast
+from typing import Any
 
 import pytest
 import yaml
@@ -76,7 +76,7 @@ def test_authorities_that_are_trusted_without_cacert_are_passed_on(monkeypatch: 
 
 def octavia(*providers: str) -> Calls:
     listed = [SimpleNamespace(name=name) for name in providers]
-    return cast(Calls, FakeCalls(SimpleNamespace(load_balancer=SimpleNamespace(providers=lambda: listed))))
+    return FakeCalls(SimpleNamespace(load_balancer=SimpleNamespace(providers=lambda: listed)))
 
 
 async def test_amphora_is_found_under_any_name_and_ovn_must_be_chosen() -> None:
@@ -91,14 +91,14 @@ async def test_a_role_without_an_assignment_is_explained() -> None:
     """The text is that of `RoleAssignmentNotFound` in keystone/exception.py."""
     refusal = Refusal("it answers 400: Could not find role assignment with role: r, user or group: u")
     unused: Any = None
-    services = ClusterServices(cast(Calls, FakeCalls(None, [refusal])), MARKS, unused, unused, unused)
+    services = ClusterServices(FakeCalls(None, [refusal]), MARKS, unused, unused, unused)
     with pytest.raises(Refusal, match=r"no application credential for alpha: .* single sign-on .*`addons.cinder`"):
         await services.create_login("alpha", "secret", Report())
 
 
 async def test_credentials_that_keystone_cannot_list_stop_no_removal() -> None:
     unused: Any = None
-    calls, report = cast(Calls, FakeCalls(None, [NotFound("Could not find role: r.")])), Report()
+    calls, report = FakeCalls(None, [NotFound("Could not find role: r.")]), Report()
     await ClusterServices(calls, MARKS, unused, unused, unused).remove_login("", report)
     assert report == ["application credentials were not checked: Keystone does not list them for your login"]
 
@@ -108,7 +108,7 @@ async def test_credentials_that_keystone_cannot_list_stop_no_removal() -> None:
 )
 async def test_a_listing_that_another_credential_breaks_is_no_lost_login(error: Exception, exists: bool) -> None:
     unused: Any = None
-    services = ClusterServices(cast(Calls, FakeCalls(None, [error])), MARKS, unused, unused, unused)
+    services = ClusterServices(FakeCalls(None, [error]), MARKS, unused, unused, unused)
     assert await services.has_login("alpha") is exists
 
 
@@ -119,8 +119,8 @@ async def test_an_octavia_that_is_down_leaves_cinder_its_settings(monkeypatch: p
     monkeypatch.setattr(
         "core.providers.openstack.addons.services.settings_files", lambda _, **given: given["balancers"]
     )
-    down, networks = Transient("it answers 503"), cast("Any", SimpleNamespace(external=external))
-    services = ClusterServices(cast(Calls, FakeCalls(None, [down])), MARKS, OpenStack(cloud="c"), networks, networks)
+    down, networks = Transient("it answers 503"), SimpleNamespace(external=external)
+    services = ClusterServices(FakeCalls(None, [down]), MARKS, OpenStack(cloud="c"), networks, networks)
     client: Any = await services.client("alpha", "secret", {"octavia"})
     assert (client.files, client.unusable) == (balancer_settings("outside", "amphora"), {"octavia": down})
 

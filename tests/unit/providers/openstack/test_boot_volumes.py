@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator, Iterator
 from dataclasses import replace
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from types import SimpleNamespace
-from typing import Any, cast
+from typing import Any
 
 import pytest
 from keystoneauth1.noauth import NoAuth
@@ -17,7 +17,6 @@ from openstack.connection import Connection
 
 from core.model.schema.providers import OpenStack
 from core.providers.openstack.client.calls import Calls
-from core.providers.openstack.client.login import CloudLogin
 from core.providers.openstack.compute.boot_volumes import MAX_POLLS, Volumes, boot_source
 from core.providers.openstack.compute.server_creation import create_server
 from core.providers.openstack.objects.listing import server_row
@@ -114,7 +113,7 @@ async def calls(services: Services) -> AsyncIterator[Calls]:
             network_endpoint_override=f"{url}/network/v2.0",
         )
 
-    client = Calls(cast("CloudLogin", SimpleNamespace(cloud="c", connect=connect)))
+    client = Calls(SimpleNamespace(cloud="c", connect=connect))
     yield client
     await client.close()
 

@@ -7,7 +7,7 @@ import threading
 import time
 from collections.abc import Awaitable, Callable, Mapping
 from types import SimpleNamespace
-from typing import Any, cast
+from typing import Any
 
 import pytest
 from keystoneauth1 import exceptions as auth
@@ -16,7 +16,6 @@ from openstack import exceptions as sdk
 from core.engine.report_context import reporting_to
 from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.client.errors import Busy, Conflict, Forbidden, NotFound, ServiceMissing, translate_error
-from core.providers.openstack.client.login import CloudLogin
 from core.providers.openstack.compute.userdata import encoded
 from core.support.errors import Refusal, Transient, Trouble, Unreachable
 from tests.unit.providers.openstack.fakes import Report
@@ -112,7 +111,7 @@ def _calls(
 ) -> Calls:
     """Calls whose connections share one session."""
     connection = SimpleNamespace(close=lambda: None, session=session or Session(answers=lambda: None))
-    return Calls(cast("CloudLogin", SimpleNamespace(cloud="c", connect=lambda: connection)), waits, retry_timeout)
+    return Calls(SimpleNamespace(cloud="c", connect=lambda: connection), waits, retry_timeout)
 
 
 class Flaky:

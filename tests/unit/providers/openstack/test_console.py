@@ -3,15 +3,14 @@
 from __future__ import annotations
 
 from types import SimpleNamespace
-from typing import Any, cast
+from typing import Any
 
 import pytest
 
 from core.engine.step import Step
 from core.model.phases import Phase
 from core.model.schema.providers import OpenStack
-from core.providers.machine_context import MachineContext, Node
-from core.providers.openstack.client.calls import Calls
+from core.providers.machine_context import Node
 from core.providers.openstack.provider import OpenStackCloud
 from core.providers.provisioning import CONSOLE_LINES, ssh_step
 from core.support.errors import Trouble, Unreachable
@@ -33,7 +32,7 @@ def step(cloud: object) -> Step:
         return Step(phase.key, "alpha", "kube-2", phase, title, probe, apply)
 
     context = SimpleNamespace(cloud=cloud, connect=connect, step=made)
-    return ssh_step(cast("MachineContext", context), Node("kube-2", "worker", 1))
+    return ssh_step(context, Node("kube-2", "worker", 1))
 
 
 def openstack(console: str) -> OpenStackCloud:
@@ -43,7 +42,7 @@ def openstack(console: str) -> OpenStackCloud:
     )
     network = SimpleNamespace(ports=lambda **_: [], ips=lambda **_: [])
     calls = FakeCalls(SimpleNamespace(compute=compute, network=network))
-    return OpenStackCloud(MARKS, OpenStack(cloud="c"), cast("Calls", calls))
+    return OpenStackCloud(MARKS, OpenStack(cloud="c"), calls)
 
 
 async def test_the_end_of_the_console_is_in_the_message() -> None:

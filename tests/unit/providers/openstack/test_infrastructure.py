@@ -6,12 +6,11 @@ import asyncio
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
-from typing import Any, cast
+from typing import Any
 
 import pytest
 
 from core.model.schema.providers import OpenStack
-from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.compute.infrastructure import InfrastructureManager
 from core.providers.openstack.compute.server_groups import ServerGroups
 from core.providers.openstack.networking.networks import Networks
@@ -37,7 +36,7 @@ class SlowCalls(FakeCalls):
 async def based(project: FakeCloud, machines: int) -> int:
     """The number of calls for so many machines that request their placement concurrently."""
     fake = SlowCalls(project)
-    calls, provider = cast("Calls", fake), OpenStack(cloud="c", access=("192.0.2.0/24",))
+    calls, provider = fake, OpenStack(cloud="c", access=("192.0.2.0/24",))
     creator = Creator(calls, MARKS)
     manager = InfrastructureManager(
         calls,
@@ -73,7 +72,7 @@ async def planned(hosts: int) -> int:
     project = FakeCloud()
     project.add_subnet(network_id=project.add_network(name="net").id, cidr="10.0.0.0/24")
     fake = SlowCalls(project)
-    cloud = OpenStackCloud(MARKS, OpenStack(cloud="c", network="net"), cast("Calls", fake))
+    cloud = OpenStackCloud(MARKS, OpenStack(cloud="c", network="net"), fake)
     await asyncio.gather(*(cloud.port_changes(f"host-{number}", []) for number in range(hosts)))
     return fake.done
 
@@ -84,7 +83,7 @@ async def test_a_plan_makes_as_many_calls_for_many_components_as_for_one() -> No
 
 def test_voters_of_all_roles_are_in_one_server_group() -> None:
     provider = OpenStack(cloud="c", access=("192.0.2.0/24",))
-    groups = ServerGroups(cast("Calls", FakeCalls(None)), MARKS, provider)
+    groups = ServerGroups(FakeCalls(None), MARKS, provider)
     roles = [RoleSpec("alpha", "control-plane"), WORKER, RoleSpec("alpha", "gateway"), RoleSpec("beta", "worker")]
     assert [change.subject for change in groups.changes(roles, Infrastructure())] == [
         f"server group {groups.name_of(component)}" for component in ("alpha", "beta")

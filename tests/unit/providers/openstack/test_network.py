@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from typing import Any, cast
+from typing import Any
 
 import pytest
 
 from core.model.schema.providers import OpenStack
-from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.client.errors import Conflict
 from core.providers.openstack.networking.networks import Networks, PortLocation
 from core.providers.openstack.objects.creation import Creator
@@ -38,7 +37,7 @@ class Neutron(FakeCloud):
 
 
 def networks(neutron: FakeCloud, **provider: Any) -> Networks:
-    calls = cast("Calls", FakeCalls(neutron))
+    calls = FakeCalls(neutron)
     return Networks(calls, Creator(calls, MARKS), MARKS, OpenStack(cloud="c", **provider))
 
 

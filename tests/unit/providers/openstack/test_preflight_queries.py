@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from types import SimpleNamespace
-from typing import Any, cast
+from typing import Any
 
 import pytest
 
 from core.model.schema.providers import OpenStack
-from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.client.errors import Conflict, Forbidden
 from core.providers.openstack.networking.networks import PortLocation
 from core.providers.openstack.networking.ports import Ports, PortSpec
@@ -33,7 +32,7 @@ def project() -> FakeCloud:
 
 async def obstacles(cloud: FakeCloud, floating: str = "false", **provider: Any) -> str:
     """The obstacles for one machine."""
-    openstack = OpenStackCloud(MARKS, OpenStack(cloud="c", **provider), cast("Calls", FakeCalls(cloud)))
+    openstack = OpenStackCloud(MARKS, OpenStack(cloud="c", **provider), FakeCalls(cloud))
     machine_spec = spec("kube-2", flavor="m1.small", image="debian-12", floating=floating)
     return "; ".join(f"{obstacle.what} – {obstacle.fix}" for obstacle in await openstack.preflight([machine_spec]))
 
@@ -70,7 +69,7 @@ async def test_networks_that_are_needed(floating: str, provider: dict[str, Any],
     ids=["full", "taken", "no right to ports", "no right to choose"],
 )
 async def test_why_a_port_has_no_address(answer: Exception, address: str | None, message: str) -> None:
-    calls = cast("Calls", FakeCalls(FakeCloud(), failures=[answer]))
+    calls = FakeCalls(FakeCloud(), failures=[answer])
     port_spec = PortSpec("kube-2", PortLocation("net", "sub", "10.76.0.0/24"), (), address)
     with pytest.raises(Refusal) as refused:
         await Ports(calls, Creator(calls, MARKS), MARKS).ensure(port_spec, MachineResources(), Report())
@@ -110,5 +109,5 @@ async def test_an_octavia_that_is_down_is_no_obstacle_to_a_worker() -> None:
 
     cloud: Any = project()
     cloud.load_balancer = SimpleNamespace(providers=providers)
-    openstack = OpenStackCloud(MARKS, OpenStack(cloud="c", external_network="north"), cast("Calls", FakeCalls(cloud)))
+    openstack = OpenStackCloud(MARKS, OpenStack(cloud="c", external_network="north"), FakeCalls(cloud))
     assert not await openstack.preflight([spec("kube-2", flavor="m1.small", image="debian-12", node_ports="true")])

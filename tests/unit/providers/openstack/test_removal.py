@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from types import SimpleNamespace
-from typing import Any, cast
+from typing import Any
 
 import pytest
 
-from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.client.errors import Conflict
 from core.providers.openstack.networking.removal import remove_infrastructure
 from core.providers.openstack.objects.records import Infrastructure, Network, Router, RouterInterface, Subnet
@@ -52,7 +51,7 @@ class Neutron:
 
 async def removed(infrastructure: Infrastructure) -> Neutron:
     neutron = Neutron(infrastructure.interfaces)
-    calls = cast("Calls", FakeCalls(cast("Any", neutron)))
+    calls = FakeCalls(neutron)
     try:
         await remove_infrastructure(calls, MARKS, infrastructure, Report())
     except Transient as refused:

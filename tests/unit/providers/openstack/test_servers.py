@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from types import SimpleNamespace
-from typing import Any, cast
+from typing import Any
 
 import pytest
 from openstack import exceptions as sdk
 
-from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.client.errors import translate_error
 from core.providers.openstack.compute.machines import to_cloud_machines
 from core.providers.openstack.compute.servers import MAX_ATTEMPTS, Servers, current_server
@@ -70,7 +69,7 @@ class World:
         self.statuses = statuses
         self.fault = {"message": fault} if fault else None
         self.made: list[int] = []
-        calls = cast("Calls", FakeCalls(SimpleNamespace(compute=compute)))
+        calls = FakeCalls(SimpleNamespace(compute=compute))
         self.servers = Servers(calls, MARKS, _at_once)
         self.report = Report()
 

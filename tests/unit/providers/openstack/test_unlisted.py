@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from pathlib import Path
 from types import SimpleNamespace
-from typing import Any, cast
+from typing import Any
 
 import pytest
 
-from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.client.errors import NotFound
 from core.providers.openstack.objects.names import MACHINE
 from core.providers.openstack.objects.offerings import Offerings
@@ -83,7 +82,7 @@ async def test_a_machine_in_a_cell_that_is_down_is_neither_lost_nor_made_twice(s
 async def test_an_image_that_is_in_no_list_is_found(visibility: dict[str, Any], name: str) -> None:
     project = Glance()
     project.add_image(id="i-1", name="noble", **visibility)
-    catalogue = Offerings(cast("Calls", FakeCalls(project)))
+    catalogue = Offerings(FakeCalls(project))
     assert await catalogue.images() == []
     assert (await catalogue.image(name)).id == "i-1"
     with pytest.raises(Refusal, match="image nobble does not exist"):
@@ -111,5 +110,5 @@ async def test_unreported_quotas_are_omitted() -> None:
         raise NotFound("The resource could not be found.")
 
     vars(project)["get_quota"] = without_details
-    reported = await quotas(cast("Calls", FakeCalls(project)))
+    reported = await quotas(FakeCalls(project))
     assert [(quota.name, quota.limit) for quota in reported] == [("MiB of memory", 512)]

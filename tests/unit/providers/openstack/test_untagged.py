@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from types import SimpleNamespace
-from typing import Any, cast
+from typing import Any
 
-from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.objects.creation import Creator
 from core.providers.openstack.objects.records import (
     FloatingAddress,
@@ -46,6 +45,6 @@ async def test_tags_are_completed_and_none_is_lost() -> None:
         get_port=lambda id: SimpleNamespace(id=id, description=MARKS.description, tags=["somebody's"]),
         set_tags=set_tags,
     )
-    creator = Creator(cast("Calls", FakeCalls(SimpleNamespace(network=network))), MARKS)
+    creator = Creator(FakeCalls(SimpleNamespace(network=network)), MARKS)
     await creator.add_tags(Untagged("port", "p", "port", "kube-2"))
     assert tag_calls == [sorted([*MARKS.tags, "gondolier-machine=kube-2", "somebody's"])]

@@ -6,14 +6,12 @@ import base64
 import json
 from dataclasses import replace
 from pathlib import Path
-from typing import cast
 
 import yaml
 
 from core.api.home.choices import CloudChoices, Flavor, Image, Quota
 from core.environment.access.ssh_keys import host_key
 from core.model.schema.providers import OpenStack
-from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.compute.boot_volumes import boot_source
 from core.providers.openstack.compute.infrastructure import Placement
 from core.providers.openstack.compute.server_creation import server_fields
@@ -97,7 +95,7 @@ async def test_a_key_pair_logs_in_as_the_machines_user(tmp_path: Path) -> None:
         replace(machine_spec, host_key=tmp_path / "hosts" / "kube-2"),
         OpenStack(cloud="c", user="ops"),
         MARKS,
-        Offerings(cast("Calls", FakeCalls(project()))),
+        Offerings(FakeCalls(project())),
         placement=Placement(PortLocation("net", "sub", "10.76.0.0/24"), (), None),
         port=Port("p", "port", "net", "10.76.0.9", ""),
         generation=1,
