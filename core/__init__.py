@@ -2,7 +2,3 @@
 
 Front ends know only `core.api`, which `core.opening` opens; `docs/architecture.md` describes the packages behind it.
 """
-
-from core.support.legacy_modules import install_finder
-
-install_finder()

@@ -53,7 +53,7 @@ def main() -> None:
     if options is None:
         from core.cli.main import main as command_line
 
-        command_line.add_console({"web": "tui.terminal.serving:web_", "serve": "tui.terminal.serving:serve"}, _PLURALS)
+        command_line.add_console({"web": "tui.terminal.serving:web_"}, _PLURALS)
         # One command opens the console, which `core` must not import.
         sys.exit(command_line(obj=_open_console))
     if not (_DRIVER in os.environ or (sys.stdin.isatty() and sys.stdout.isatty())):

@@ -130,7 +130,7 @@ class RunFinished(Message, frozen=True, kw_only=True):
 class CostsMeasured(Message, frozen=True, kw_only=True):
     """What the run has cost so far, and the ports whose answer its end has `awaited`; each replaces the one before.
 
-    Releases up to 0.4.0 fail on it, so followers get it only on request, and it has no position among a run's events.
+    It has no position among a run's events.
     """
 
     costs: tuple[Cost, ...]

@@ -14,7 +14,7 @@ from typing import Protocol
 import msgspec
 
 from core.engine.bus import Bus, Subscription
-from core.engine.events import CostsMeasured, Event, RequestRefused, RunCancelled, RunPaused, RunResumed, decode, encode
+from core.engine.events import Event, RequestRefused, RunCancelled, RunPaused, RunResumed, decode, encode
 from core.store.home import private_directory
 from core.support.decodable import decodable
 from core.support.errors import Trouble
@@ -30,11 +30,10 @@ _log = logging.getLogger(__name__)
 
 
 class Request(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A request from a follower: one JSON object per line; `pause` is false to resume, `costs` asks for those."""
+    """A request from a follower: one JSON object per line; `pause` is false to resume."""
 
     cancel: bool = False
     pause: bool | None = None
-    costs: bool = False
 
 
 class Controls(Protocol):
@@ -67,7 +66,6 @@ class RunSocket:
         self._server: asyncio.Server | None = None
         self._inode = 0
         self._followers: set[asyncio.Task[None]] = set()
-        self._with_costs: set[Subscription] = set()
 
     async def open(self) -> None:
         """Start listening.
@@ -108,6 +106,8 @@ class RunSocket:
 
     async def _follower(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         events = self._bus.subscribe(replay=True)
+        if self._bus.latest_costs is not None:
+            events.put(self._bus.latest_costs)
         task = asyncio.ensure_future(self._write_all(events, writer))
         self._followers.add(task)
         requests = asyncio.ensure_future(self._requests(reader, events))
@@ -117,7 +117,6 @@ class RunSocket:
             requests.cancel()
             events.close()
             self._followers.discard(task)
-            self._with_costs.discard(events)
             writer.close()
 
     async def _requests(self, reader: asyncio.StreamReader, events: Subscription) -> None:
@@ -137,10 +136,6 @@ class RunSocket:
         except msgspec.DecodeError as error:
             _refuse(events, f"not a valid request: {error}")
             return
-        if request.costs:
-            self._with_costs.add(events)
-            if self._bus.latest_costs is not None:
-                events.put(self._bus.latest_costs)
         if request.cancel:
             self._run.cancel("cancelled by a follower")
         elif request.pause is not None:
@@ -152,9 +147,8 @@ class RunSocket:
         """Send events until they end or the follower disconnects."""
         with suppress(ConnectionError):
             async for event in events:
-                if events in self._with_costs or not isinstance(event, CostsMeasured):
-                    writer.write(encode(event) + b"\n")
-                    await writer.drain()
+                writer.write(encode(event) + b"\n")
+                await writer.drain()
 
 
 def _refuse(events: Subscription, text: str) -> None:
@@ -174,11 +168,8 @@ async def follow(home: Path, environment: str) -> AsyncGenerator[Event, None]:
         return
     reader, writer = connection
     try:
-        writer.write(msgspec.json.encode(Request(costs=True)) + b"\n")
         async for line in _lines(reader):
-            # A run of release 0.4.0 refuses the request, and goes on.
-            if not isinstance(event := decode(line), RequestRefused):
-                yield event
+            yield decode(line)
     finally:
         writer.close()
 

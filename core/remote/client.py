@@ -22,12 +22,11 @@ from core.kube.client.lazy_imports import ensure_aiohttp
 from core.remote.login.renewal import is_due, renewed
 from core.remote.login.requests import API, connection_error, json_or_none, server_error
 from core.remote.login.stored import ServerLogin, read_login
-from core.remote.versions import explained
 from core.support.backoff import Backoff
 from core.support.decodable import decodable
 from core.support.errors import NotFound, Trouble, Unreachable
 from core.support.http.proxies import proxy_for
-from core.support.versions import FIRST, HEADER, describe_difference, own_version
+from core.support.versions import HEADER, own_version, require_same_minor
 
 if TYPE_CHECKING:
     from aiohttp import ClientResponse, ClientSession, ClientWebSocketResponse
@@ -76,8 +75,6 @@ class Client:
 
     def __init__(self, home: Path, login: ServerLogin) -> None:
         self.home, self.server = home, login.server
-        self.version = own_version()
-        """The server's version, once it has answered."""
         self._login = login
         self._session: ClientSession | None = None
         self._renewing: asyncio.Task[None] | None = None
@@ -129,7 +126,7 @@ class Client:
         try:
             return msgspec.json.decode(content, type=decodable(answer))
         except msgspec.DecodeError as error:
-            fix = describe_difference(self.version) or "check that nothing between you and the server changes it"
+            fix = "check that nothing between you and the server changes it"
             raise Trouble(f"its answer cannot be read: {error}", where=self.server.url, fix=fix) from None
 
     async def events(self, path: str, last: str = "", **query: object) -> AsyncGenerator[ServerEvent]:
@@ -182,14 +179,11 @@ class Client:
             async with session.request(
                 method, url, data=data, timeout=timeout, allow_redirects=False, **options
             ) as response:
+                # The answer of a proxy has no version.
+                require_same_minor(client=own_version(), server=response.headers.get(HEADER, own_version()))
                 if response.status >= 300:
-                    raise self._error_of(response, json_or_none(await response.read()))
-                self.version = response.headers.get(HEADER, FIRST)
+                    raise server_error(self.server, response.status, json_or_none(await response.read()))
                 yield response
-
-    def _error_of(self, response: ClientResponse, answer: object) -> Exception:
-        error = server_error(self.server, response.status, answer)
-        return explained(error, self.server.url, response.headers.get(HEADER, FIRST))
 
     @asynccontextmanager
     async def socket(self, path: str, **query: object) -> AsyncIterator[ClientWebSocketResponse]:

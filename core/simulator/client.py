@@ -78,6 +78,9 @@ class Client:
             return await self._send("census", SimulatorStatus, {})
         except _NOT_RUNNING:
             return None
+        except Refusal:
+            fix = "stop it with that release, or wait until it has been unused for ten minutes"
+            raise Refusal("its daemon belongs to another release", where="the simulator", fix=fix) from None
 
     async def start(self) -> SimulatorStatus:
         """Make sure that a daemon of this edition is running; returns its status."""

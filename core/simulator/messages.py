@@ -20,10 +20,10 @@ Problem = Literal["", "refused", "failed"]
 
 
 class Request(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A method and its arguments; the JSON keys are fixed, because daemons of earlier releases must be stopped."""
+    """A method and its arguments."""
 
-    method: str = msgspec.field(name="ask")
-    arguments: dict[str, Any] = msgspec.field(name="given", default_factory=dict)
+    method: str
+    arguments: dict[str, Any] = msgspec.field(default_factory=dict)
 
 
 class Response(msgspec.Struct, frozen=True):
@@ -31,7 +31,7 @@ class Response(msgspec.Struct, frozen=True):
 
     value: Any = None
     problem: Problem = ""
-    message: str = msgspec.field(name="sentence", default="")
+    message: str = ""
 
 
 class MachineStatus(msgspec.Struct, frozen=True):

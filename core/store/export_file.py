@@ -29,9 +29,6 @@ NAME = "gondolier-export"
 FORMAT = 3
 """To be raised when an older program could not import or restore the file."""
 
-PLAIN_FORMAT = 2
-"""The format of files without a volume that is restored in place, which 0.4.0 would swap like any other."""
-
 _FIRST_LINE = re.compile(rf"{NAME} (\d+) (\d+) ([0-9a-f]{{64}})\n".encode())
 _MAX_FIRST_LINE, _MAX_LABEL = 128, 1 << 16
 _COPY_AGAIN = "copy it again"
@@ -57,7 +54,7 @@ class Label:
     volumes: int = 0
     omitted: tuple[str, ...] | None = None
     missing: tuple[str, ...] | None = None
-    format: int = PLAIN_FORMAT
+    format: int = FORMAT
     with_volumes: bool = False
 
     @property

@@ -16,7 +16,7 @@ from core.engine.lock import acquire
 from core.server import limits
 from core.server.limits import ANONYMOUS_BURST, ANONYMOUS_RATE
 from core.store.store import Store
-from core.support.versions import HEADER, OLDEST_CLIENT, own_version
+from core.support.versions import HEADER, own_version
 from tests.server.conftest import DOCUMENT
 from tests.server.routes import ADMINISTRATOR, ANYBODY, PUBLIC, ROUTES, E, application_routes, socket_status
 from tests.server.serving import LAB, Api, Server
@@ -168,8 +168,9 @@ def test_requests_without_a_token_are_slowed_down_and_others_are_not(empty: Serv
     assert empty.admin("GET", "/identity")["administrator"]
 
 
-def test_the_server_names_its_version_and_refuses_a_client_that_is_too_old(empty: Server, lab: dict[str, str]) -> None:
+def test_the_server_names_its_version_and_refuses_another_minor_version(empty: Server, lab: dict[str, str]) -> None:
     for path, status in (("/identity", 200), ("/none", 404)):
-        answer = empty.admin.request("GET", path, {HEADER: OLDEST_CLIENT})
+        answer = empty.admin.request("GET", path, {HEADER: own_version()})
         assert (answer.status_code, answer.headers[HEADER]) == (status, own_version())
-    assert "needs at least" in empty.admin("GET", "/identity", status=409, Gondolier_Version="0.2.9")["message"]
+    for version, behind in (("0.2.9", "this computer"), ("99.0.0", "the server")):
+        assert f"upgrade {behind}" in str(empty.admin("GET", "/identity", status=409, Gondolier_Version=version))

@@ -125,4 +125,4 @@ def test_arguments_run_the_command_line_including_serve(monkeypatch: pytest.Monk
     with pytest.raises(SystemExit) as ended:
         main()
     assert ended.value.code == 7
-    assert CommandLine.added == ["web", "serve"]
+    assert CommandLine.added == ["web"]

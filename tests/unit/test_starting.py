@@ -1,6 +1,6 @@
 """Every process of the program has its own modules, whatever lies in the working directory and in PYTHONPATH.
 
-The consoles of `gondolier serve` are started in such a folder by `tests/tui/terminal/test_served_console.py`.
+The consoles of `gondolier web` are started in such a folder by `tests/tui/terminal/test_served_console.py`.
 """
 
 from __future__ import annotations

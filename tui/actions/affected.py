@@ -50,11 +50,7 @@ async def describe_affected(backend: ConsoleApi, offer: Offer, steps: Sequence[P
 
 
 async def _describe_way_back(backend: ConsoleApi, offer: Offer) -> Sentences:
-    try:
-        profile = await backend.applications.profile(offer.selection.environment.environment, offer.selection.place)
-    except Trouble:
-        # An older server does not say where it leads.
-        return [("It gets its previous version, and the data that it had then.", "text")]
+    profile = await backend.applications.profile(offer.selection.environment.environment, offer.selection.place)
     versions = {(version.application, version.number): version for version in profile.versions}
     sentences: Sentences = []
     for way in (way for way in profile.ways_back if (way.application, way.number) in versions):

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import os
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -18,7 +17,7 @@ from core.api.home.prompts import known_passphrase
 from core.api.local.files import BucketPath, Location, expand_location, location
 from core.api.status import EnvironmentStatus
 from core.api.team.interface import SNAPSHOT_PREFIX
-from core.support.errors import NotFound, Refusal
+from core.support.errors import Refusal
 from tui.dialogs.question import Question
 from tui.lifecycle.asking import (
     PASSPHRASE,
@@ -60,9 +59,7 @@ async def known_backups(shared: SharedState, environment: EnvironmentStatus) -> 
     transfer, name = shared.backend().transfer, environment.environment
     files = await transfer.backups(await backup_directories(shared, name))
     if environment.server:
-        # An older server cannot list its backups.
-        with suppress(NotFound, Refusal):
-            files = [*files, *await transfer.backups([Path(f"{SNAPSHOT_PREFIX}{name}")])]
+        files = [*files, *await transfer.backups([Path(f"{SNAPSHOT_PREFIX}{name}")])]
     return [file for file in files if not file.hidden and (file.label is None or file.label.environment == name)]
 
 

@@ -74,10 +74,6 @@ def web_(port: int) -> None:
         stop(FAILED, f"failed: port {port} cannot be used: {os.strerror(error.errno)} – choose another one with --port")
 
 
-serve = click.Command("serve", callback=web_.callback, params=web_.params, help=web_.help, hidden=True)
-"""The name under which it was released."""
-
-
 async def _serve(port: int) -> None:
     from aiohttp import web
 

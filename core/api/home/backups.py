@@ -188,10 +188,7 @@ class BackupsApi(Protocol):
     """
 
     async def last_backup(self, environment: str) -> LastBackup:
-        """The times of the newest backups and snapshots, from the journal and the names of snapshots.
-
-        Raises `Refusal` on a server of 0.3.0.
-        """
+        """The times of the newest backups and snapshots, from the journal and the names of snapshots."""
         ...
 
     async def directories(self, environment: str) -> Sequence[Location]:

@@ -6,7 +6,6 @@ import os
 from dataclasses import asdict, replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 
@@ -17,10 +16,6 @@ from core.cli.output import clock, confirm, say
 from core.cli.prompts import ask_hidden, at_terminal
 from core.cli.running import json_option, print_json, print_result, reporting_errors
 from core.opening import open_logins
-from core.support.versions import describe_difference
-
-if TYPE_CHECKING:
-    pass
 
 TOKEN = "GONDOLIER_TOKEN"
 
@@ -46,8 +41,6 @@ def login(
         if url is not None:
             _log_in(LoginRequest(url, _token(token_file), fingerprint, ca, device))
         (address, identity), version = open_logins().identity(), open_logins().server_version()
-    if difference := describe_difference(version):
-        say(f"warning: {difference}", err=True)
     if as_json:
         print_json({"server": address, "version": version, **asdict(identity)})
     else:

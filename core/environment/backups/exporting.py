@@ -19,7 +19,7 @@ from core.environment.backups.named_secrets import named_secrets
 from core.providers.state_files import assignments_file
 from core.store.buckets.path import Location
 from core.store.documents import is_simulated
-from core.store.export_file import PLAIN_FORMAT, Label, new_archive
+from core.store.export_file import FORMAT, Label, new_archive
 from core.store.home import home_identity
 from core.store.images.keeping import kept_images, running_images, stored_layers
 from core.store.images.layers import Layer
@@ -125,7 +125,7 @@ def _keys(store: Store, environment: str) -> dict[str, bytes]:
 
 def _manifest(store: Store, environment: str) -> dict[str, Any]:
     return {
-        "format": PLAIN_FORMAT,
+        "format": FORMAT,
         "gondolier": version("gondolier"),
         "environment": environment,
         "home": home_identity(store.home),

@@ -25,7 +25,7 @@ from core.environment.backups.volume_index import CONTENTS, Contents
 from core.environment.backups.volumes.saving import save_volumes
 from core.environment.context import EnvironmentContext
 from core.store.buckets.path import BucketPath, Location
-from core.store.export_file import FORMAT, PLAIN_FORMAT, Label
+from core.store.export_file import Label
 from core.support.errors import Trouble
 from core.support.spelling import counted
 
@@ -54,14 +54,12 @@ async def write_backup(
 
 def _label(context: EnvironmentContext, snapshots: Sequence[Path], contents: Contents) -> Label:
     label = new_label(context.store, context.name, snapshots)
-    is_in_place = any(data.is_mounted or data.volume.kind == "host-path" for data in contents.saved)
     return replace(
         label,
         volumes=len(contents.saved),
         with_volumes=all(data.obstacle for data in contents.omitted),
         omitted=tuple(data.volume.path for data in contents.omitted),
         missing=tuple(name for name in context.clusters if name not in label.clusters),
-        format=FORMAT if is_in_place else PLAIN_FORMAT,
     )
 
 

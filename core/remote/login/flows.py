@@ -16,7 +16,7 @@ from threading import Thread
 from typing import Any
 from urllib.parse import urlencode
 
-from core.api.access import ANY_PORT, DEVICE_GRANT, DISCOVERY, ProviderAnswer
+from core.api.access import DEVICE_GRANT, DISCOVERY, ProviderAnswer
 from core.remote.login.receiver import Receiver
 from core.remote.login.requests import TIMEOUT, Untrusted, call, fetch
 from core.remote.login.stored import Server
@@ -39,8 +39,6 @@ class Tokens:
 class Provider:
     """A client for the provider that a server names in its `IdentityProvider`.
 
-    The options from an older server lack the newer fields.
-
     Raises (every method):
         Refusal: the flow has failed. Unreachable: the provider does not answer, or is busy.
     """
@@ -55,7 +53,7 @@ class Provider:
     def with_browser(self, tell: Tell) -> Tokens:
         """Log in with the authorization code flow, using a browser on this computer."""
         verifier, endpoint = secrets.token_urlsafe(48), self._endpoint("authorization_endpoint")
-        with Receiver(self._options.get("redirect_uri", ANY_PORT)) as receiver:
+        with Receiver(self._options["redirect_uri"]) as receiver:
             query = {**self._client, **self._scope, **_challenge(verifier), "redirect_uri": receiver.url}
             # Some providers require a nonce; PKCE already binds the code to this process.
             query |= {"response_type": "code", "state": receiver.state, "nonce": secrets.token_urlsafe(24)}
@@ -117,7 +115,7 @@ class Provider:
         return self._post("token_endpoint", {"grant_type": kind, **fields})
 
     def _post(self, endpoint: str, form: Mapping[str, str]) -> ProviderAnswer:
-        if self._options.get("relayed"):
+        if self._options["relayed"]:
             answer = call(self._server, "POST", "/login/relay", body=form, timeout=3 * TIMEOUT)
             return ProviderAnswer(answer["status"], answer["fields"])
         headers = {"Content-Type": "application/x-www-form-urlencoded"}
@@ -140,7 +138,7 @@ class Provider:
         return url
 
     def _tokens(self, answer: ProviderAnswer, refresh_token: str = "") -> Tokens:
-        names = ("id_token", "access_token") if self._options.get("fetches_groups") else ("id_token",)
+        names = ("id_token", "access_token") if self._options["fetches_groups"] else ("id_token",)
         proof = {name: self._required(name, answer) for name in names}
         return Tokens(proof, answer.fields.get("refresh_token") or refresh_token)
 

@@ -25,7 +25,7 @@ from core.store.home import LOGIN, prepare
 from core.support.decodable import decodable
 from core.support.errors import Refusal, Trouble
 from core.support.http.proxies import proxy_for
-from core.support.versions import FIRST
+from core.support.versions import own_version, require_same_minor
 
 
 class Logins:
@@ -49,7 +49,9 @@ class Logins:
         )
 
     def server_version(self) -> str:
-        return str(call(require_login(self._home).server, "GET", "/login").get("version", FIRST))
+        version: str = call(require_login(self._home).server, "GET", "/login")["version"]
+        require_same_minor(client=own_version(), server=version)
+        return version
 
     def log_out(self) -> str:
         """A token from an administrator stays valid, because others may use it; the file goes in any case."""

@@ -145,7 +145,7 @@ async def _run_events(request: NamedRequest, last: str) -> AsyncGenerator[bytes]
         async with aclosing(follow(request.service.home, request.name)) as events:
             async for happened in events:
                 if isinstance(happened, CostsMeasured):
-                    # Under a name of its own, which clients that cannot decode it skip.
+                    # It has no position, and so no id.
                     yield event("costs", encode(happened))
                     continue
                 position += happened.count if isinstance(happened, EventsMissed) else 1

@@ -17,8 +17,8 @@ from core.server.limits import RateLimit
 from core.server.service import Service
 from core.server.web.answers import CLUSTERS, failure_response
 from core.store.surroundings import choose_surroundings
-from core.support.errors import Refusal, Trouble
-from core.support.versions import HEADER, OLDEST_CLIENT, is_older, own_version
+from core.support.errors import Trouble
+from core.support.versions import HEADER, own_version, require_same_minor
 
 API = "/api/v1"
 PAGE_FILES = "/docs/files"
@@ -41,7 +41,8 @@ class Gate:
         choose_surroundings(None)
         headers, send = Headers(scope=scope), _naming_version(send)
         try:
-            _require_known_client(headers)
+            # Other programs send no version, and are accepted.
+            require_same_minor(client=headers.get(HEADER, own_version()), server=own_version())
             caller = scope.setdefault("state", {})["caller"] = await self._admit(scope, headers)
             limit = _body_limit(scope["path"], caller)
             if int(headers.get("content-length", 0)) > limit:
@@ -72,13 +73,6 @@ def _naming_version(send: Send) -> Send:
         await send(message)
 
     return naming
-
-
-def _require_known_client(headers: Headers) -> None:
-    """Raise `Refusal` for a Gondolier client that is too old. Other programs send no version, and are accepted."""
-    if is_older(headers.get(HEADER, OLDEST_CLIENT), OLDEST_CLIENT):
-        what = f"the server has Gondolier {own_version()}, and needs at least {OLDEST_CLIENT} on your computer"
-        raise Refusal(what, fix="upgrade it")
 
 
 def _secret(headers: Headers) -> str:

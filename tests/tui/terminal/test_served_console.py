@@ -23,10 +23,10 @@ LIMIT = 60
 
 @pytest.fixture
 async def server(tmp_path: Path) -> AsyncIterator[Process]:
-    """`gondolier serve` as a separate process without environments, in a directory with other people's modules."""
+    """`gondolier web` as a separate process without environments, in a directory with other people's modules."""
     elsewhere = foreign_modules(tmp_path / "elsewhere")
     process = await asyncio.create_subprocess_exec(
-        *module_command("tui", "serve", "--port", "0"),
+        *module_command("tui", "web", "--port", "0"),
         stdout=PIPE,
         cwd=elsewhere,
         env=os.environ

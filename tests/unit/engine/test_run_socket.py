@@ -9,7 +9,7 @@ from pathlib import Path
 
 from core.engine.bus import Bus
 from core.engine.cost import Cost
-from core.engine.events import CostsMeasured, Event, RequestRefused, RunCancelled, StepStarted, decode
+from core.engine.events import CostsMeasured, Event, RequestRefused, RunCancelled, StepStarted
 from core.engine.run_socket import MAX_LINE_BYTES, RunSocket, follow, request_cancel, socket_path
 from core.support.unix_sockets import socket_address
 
@@ -77,18 +77,6 @@ async def test_a_follower_gets_the_latest_costs_and_all_later_ones(tmp_path: Pat
         live.bus.publish(measured(3))
         await live.bus.close()
         assert [event async for event in events] == [measured(3)]
-
-
-async def test_a_follower_of_an_earlier_release_gets_no_costs(tmp_path: Path) -> None:
-    async with Live(tmp_path) as live:
-        live.bus.publish(started(1))
-        with socket_address(socket_path(tmp_path, "lab")) as address:
-            reader, writer = await asyncio.open_unix_connection(address)
-        assert decode(await reader.readline()) == started(1)
-        for event in (measured(1), started(2)):
-            live.bus.publish(event)
-        assert decode(await reader.readline()) == started(2)
-        writer.close()
 
 
 async def test_a_disconnected_follower_does_not_affect_others(tmp_path: Path) -> None:

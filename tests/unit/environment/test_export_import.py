@@ -99,7 +99,7 @@ def test_a_file_that_cannot_be_imported_is_refused_with_its_reason(
         content[:-1]: "the file is incomplete",
         content[:20]: "the file is incomplete",
         content[:-1] + bytes([content[-1] ^ 1]): "the file is damaged",
-        re.sub(rb"^gondolier-export 2 ", b"gondolier-export 4 ", content): "format 4, but this version reads 3",
+        re.sub(rb"^gondolier-export 3 ", b"gondolier-export 4 ", content): "format 4, but this version reads 3",
         b"environment: lab\n" * 20: "`gondolier export` did not write this file",
         b"": "the file is incomplete",
     }.items():

@@ -101,7 +101,7 @@ def test_a_changed_file_is_damaged_even_with_a_fitting_checksum(file: Path, chan
     start = rest.index(b"\n") + 1 + 32
     chunks = [rest[at : at + SEALED_CHUNK] for at in range(start, len(rest), SEALED_CHUNK)]
     changed = b"".join(CHANGES[change](rest[:start], chunks))
-    file.write_bytes(f"gondolier-export 2 {len(changed)} {hashlib.sha256(changed).hexdigest()}\n".encode() + changed)
+    file.write_bytes(f"gondolier-export 3 {len(changed)} {hashlib.sha256(changed).hexdigest()}\n".encode() + changed)
     with pytest.raises(Refusal, match="the file is damaged: chunk"):
         unlock(verify_checksum(file), "open sesame")
 
