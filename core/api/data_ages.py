@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from core.agent.common.periods import age_text
 from core.api.status import DataStatus
-from core.support.periods import age_text
 
 
 def data_title(data: DataStatus) -> str:

@@ -10,9 +10,9 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from core.agent.common.periods import parse_period
 from core.opening import open_index
 from core.support.errors import Trouble
-from core.support.periods import parse_period
 from core.support.spelling import did_you_mean
 
 if TYPE_CHECKING:

@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 from pathlib import Path
 
-from core.cluster.agent.gondolier_acme.records import Records, decode, encode, in_secret, merged, secret_patch
-from core.cluster.agent.gondolier_acme.settings import RECORDS
+from core.agent.certificates.records import Records, decode, encode, in_secret, merged, secret_patch
+from core.agent.certificates.settings import RECORDS
 from core.cluster.context import ClusterContext
 from core.engine.step import Report
 from core.kube.client.errors import Conflict

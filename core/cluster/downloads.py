@@ -8,9 +8,10 @@ from core.cluster.daemons import balancer, gateway, shared_address, system
 from core.cluster.daemons.addons import ADDONS
 from core.cluster.networks import NETWORKS, network_of
 from core.cluster.spec.blueprint import Blueprint
+from core.machines import agent
 from core.machines.artifacts import VersionTable
 
-PACKAGES = frozenset({*system.PACKAGES, *balancer.PACKAGES, *gateway.PACKAGES, *shared_address.PACKAGES})
+PACKAGES = frozenset({agent.PACKAGE, *system.PACKAGES, *balancer.PACKAGES, *gateway.PACKAGES, *shared_address.PACKAGES})
 """The packages of all roles, regardless of the document."""
 
 _UNUSED = {"containerd": ("cri-dockerd",), "docker": ("containerd", "runc")}

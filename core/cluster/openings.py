@@ -9,9 +9,9 @@ from typing import Any
 
 import msgspec
 
+from core.agent.gateway.decisions import publications
+from core.agent.gateway.objects import Service, service_of
 from core.api.built_in import built_in
-from core.cluster.agent.gondolier_gateway.decisions import publications
-from core.cluster.agent.gondolier_gateway.objects import Service, service_of
 from core.cluster.daemons.gateway import RESERVED_PORTS
 from core.kube.client.api import Object
 from core.model.audience import Audience

@@ -8,11 +8,11 @@ from collections.abc import AsyncGenerator, Callable, Iterator, Mapping, Sequenc
 
 import msgspec
 
+from core.agent.common.quantities import parse_quantity
 from core.api.views import Usage, UsagePoint
 from core.kube.client.api import Cluster
 from core.kube.client.decoding import decode
 from core.support.errors import Trouble
-from core.support.quantities import parse_quantity
 
 _GROUP = "/apis/metrics.k8s.io"
 POINTS = 8

@@ -6,6 +6,7 @@ only when it is complete and synced, and never replaces one that has content.
 
 from __future__ import annotations
 
+import re
 import shlex
 import time
 from collections.abc import AsyncGenerator, Sequence
@@ -19,6 +20,7 @@ from core.machines.ssh.connection import Connection
 from core.machines.ssh.errors import last_lines
 from core.machines.ssh.login_shell import Chunks
 from core.support.errors import Transient, Trouble
+from core.support.programs import Completed
 
 TREE_TIMEOUT = 24 * 3600.0
 """Seconds that one operation on a tree may take; a dead connection is noticed long before."""
@@ -68,35 +70,16 @@ async def tree_digest(connection: Connection, directory: str) -> str:
     return (await run_on_tree(connection, "digest", directory)).split()[0]
 
 
-async def read_tree(connection: Connection, directory: str, function: str = "pack") -> AsyncGenerator[bytes, None]:
+async def read_tree(connection: Connection, directory: str) -> AsyncGenerator[bytes, None]:
     """Yield a tree as chunks of a tar archive. Raises `Trouble` at the end if a file changed while it was read."""
     try:
-        async with aclosing(connection.receive(tree_command(function, directory))) as chunks:
+        async with aclosing(connection.receive(tree_command("pack", directory))) as chunks:
             meter = Meter(f"{connection.name}: reading {directory}")
             async for chunk in chunks:
                 yield chunk
                 meter.add(len(chunk))
     except Trouble as trouble:
         raise type(trouble)(f"{directory} cannot be read: {trouble.what}", where=connection.name) from trouble
-
-
-async def write_tree(connection: Connection, directory: str, chunks: Chunks, digest: str, stamp: str = "") -> str:
-    """Unpack an archive as a directory. Returns the new name of what was there before; empty if there was nothing.
-
-    Raises:
-        Trouble: it cannot be written, or does not have this `tree_digest`; the directory is unchanged.
-    """
-    parent, _, name = directory.rpartition("/")
-    try:
-        await run_on_tree(connection, "unpack", directory, chunks=chunks)
-        if await tree_digest(connection, f"{parent}/.{name}.incoming") != digest:
-            raise Trouble(f"the copy of {directory} differs from its original", where=connection.name)
-    except Trouble:
-        # The first error is more useful, and the next attempt begins with the same removal.
-        with suppress(Trouble):
-            await discard_incoming(connection, directory)
-        raise
-    return (await run_on_tree(connection, "place", directory, stamp=stamp)).strip()
 
 
 async def unpack_tree(connection: Connection, directory: str, chunks: Chunks) -> None:
@@ -110,20 +93,8 @@ async def unpack_tree(connection: Connection, directory: str, chunks: Chunks) ->
 
 
 async def place_tree(connection: Connection, directory: str, stamp: str) -> str:
-    """Rename an unpacked tree into place; returns the same as `write_tree`."""
+    """Rename an unpacked tree into place; returns the new name of what was there, or ""."""
     return (await run_on_tree(connection, "place", directory, stamp=stamp)).strip()
-
-
-async def copy_tree(source: Connection, directory: str, target: Connection, target_directory: str, stamp: str) -> str:
-    """Copy a tree from one machine to another, through this one; see `write_tree`.
-
-    Raises:
-        Transient: a container still has it mounted.
-    """
-    await require_unmounted(source, directory)
-    digest = await tree_digest(source, directory)
-    async with aclosing(read_tree(source, directory)) as chunks:
-        return await write_tree(target, target_directory, chunks, digest, stamp)
 
 
 async def require_unmounted(connection: Connection, directory: str) -> None:
@@ -134,7 +105,7 @@ async def require_unmounted(connection: Connection, directory: str) -> None:
 
 
 async def discard_incoming(connection: Connection, directory: str) -> None:
-    """Delete what an interrupted `write_tree` has left."""
+    """Delete what an interrupted copy has left."""
     await run_on_tree(connection, "discard", directory)
 
 
@@ -168,12 +139,21 @@ async def run_on_tree(
 ) -> str:
     """The output of a function of `tree.sh`. Raises `Trouble` if it fails."""
     completed = await connection.feed(tree_command(function, *directories, stamp=stamp), chunks, timeout=timeout)
-    if completed.status:
-        fix = "free up disk space" if "No space left" in completed.stderr else ""
-        raise Trouble(
-            f"{function} of {directories[0]} failed: {last_lines(completed.stderr, 3)}", where=connection.name, fix=fix
-        )
+    require_success(connection, f"{function} of {directories[0]}", completed)
     return completed.stdout
+
+
+def require_success(connection: Connection, work: str, completed: Completed) -> None:
+    """Raises `Trouble` if a command on a tree has failed."""
+    if completed.status:
+        fix = "free up disk space" if re.search("No space left|no room", completed.stderr) else ""
+        raise Trouble(f"{work} failed: {last_lines(completed.stderr, 3)}", where=connection.name, fix=fix)
+
+
+def beside(directory: str, suffix: str) -> str:
+    """The path of a hidden entry that belongs to a directory, as in `tree.sh`."""
+    parent, _, name = directory.rpartition("/")
+    return f"{parent}/.{name}.{suffix}"
 
 
 def tree_command(function: str, *directories: str, stamp: str = "") -> str:

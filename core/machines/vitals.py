@@ -10,9 +10,9 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
+from core.agent.common.disk_space import Disk
 from core.machines.ssh.connection import Connection
 from core.machines.unit_difference import RUNNING
-from core.support.disk_space import Disk
 from core.support.errors import Trouble, Unreachable
 
 if TYPE_CHECKING:

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from core.agent.common.probe import SILENT, Request
 from core.api.status import EndpointStatus
 from core.api.views import Reachability
-from core.support.visitor import SILENT, Request, ask_all
+from core.support.http.probing import ask_all
 
 _TIMEOUT_SECONDS = 3.0
 """An address that does not answer within this time is unreachable."""

@@ -10,9 +10,9 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
+from core.agent.alerts.window import Fault
 from core.api.health import SELF_EXPLAINING, Verdict, verdicts_of
 from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus
-from core.cluster.agent.gondolier_alarms.window import Fault
 
 _KINDS = "Job|CronJob|Deployment|StatefulSet|DaemonSet|Service|Ingress|ConfigMap|Secret|PersistentVolumeClaim"
 _OBJECT = re.compile(rf"\b(?:{_KINDS}) [a-z0-9](?:[\w./-]*\w)?")

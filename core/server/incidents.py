@@ -6,16 +6,16 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict
 
+from core.agent.alerts.window import Alarms, Fault, News
+from core.agent.common.periods import age_text
 from core.api.status import LIVE_RUN, EnvironmentStatus
 from core.api.team.errors import failure_of
-from core.cluster.agent.gondolier_alarms.window import Alarms, Fault, News
 from core.engine.lock import live_holder
 from core.environment.visits.pace import PAUSE
 from core.server.access.callers import SERVER
 from core.server.faults import faults_of
 from core.server.service import Service
 from core.support.errors import Trouble
-from core.support.periods import age_text
 
 _ANNOUNCED = "incident"
 """The store's key for what was announced of the open incident, so that a restart does not repeat it."""

@@ -11,6 +11,8 @@ from typing import Annotated, Literal, Self, TypeVar
 from pydantic import AfterValidator, BeforeValidator, Field, model_validator
 
 from core.actions.roles import ACTION_ROLES
+from core.agent.common.chat_formats import FORMATS
+from core.agent.common.periods import parse_period
 from core.api.access import ANY_PORT, DISCOVERY, ROLES, Permission, Role
 from core.model.base import Boolean, Declared, Integer, NonEmpty, Path, invalid_value, suggestion
 from core.model.schema.secret import SecretReference
@@ -18,9 +20,7 @@ from core.model.schema.strings import FilePath, Line, absolute_path, secure_url
 from core.store.buckets.path import is_bucket, location
 from core.store.secrets import read_secret
 from core.store.surroundings import Surroundings, choose_surroundings
-from core.support.chat_formats import FORMATS
 from core.support.errors import Refusal
-from core.support.periods import parse_period
 
 T = TypeVar("T")
 

@@ -11,10 +11,10 @@ from dataclasses import dataclass
 
 import aiohttp
 
+from core.agent.common.chat_formats import request_for
 from core.api.access import USER_AGENT
 from core.server.service import Service
 from core.server.settings import Webhook, read_own_secret
-from core.support.chat_formats import request_for
 from core.support.errors import Refusal, Transient, Trouble
 from core.support.http.proxies import with_netrc, with_proxy
 from core.support.http.trust import client_tls

@@ -1,4 +1,4 @@
-"""Rehearsals on simulated machines. They choose and judge by the rules of the real program, which the caller loads.
+"""Rehearsals on simulated machines. They choose and judge by the rules of the real program.
 
 Simulated applications read no data, so each that runs starts on any archive with a file.
 """
@@ -8,15 +8,17 @@ from __future__ import annotations
 import io
 import tarfile
 from collections.abc import Sequence
-from typing import Any
 
+from core.agent.rehearsals import survey as rules
+from core.agent.rehearsals.jobs import Job, Question, Survey
+from core.agent.rehearsals.result import Rehearsal
 from core.simulator.docker.store import Store
 from core.simulator.machine.machine import Machine
 from core.simulator.network.routes import objects_of_cluster
 
 
-def survey(machine: Machine, rules: Any, question: Any) -> Any:
-    """`rules` is the module `rehearsal_survey`. Raises `OSError` on a machine that is no node."""
+def survey(machine: Machine, question: Question) -> Survey:
+    """Raises `OSError` on a machine that is no node."""
     if question.applications is not None:
         rows = [
             {"Id": each.id, "State": each.state, "Labels": each.labels} for each in Store(machine.files).containers()
@@ -28,7 +30,7 @@ def survey(machine: Machine, rules: Any, question: Any) -> Any:
     return rules.plan(question, rules.pod_groups(pods, question), machine.clock())
 
 
-def results(machine: Machine, job: Any, archives: Sequence[bytes]) -> Any:
+def results(machine: Machine, job: Job, archives: Sequence[bytes]) -> list[Rehearsal]:
     """The results of a job, with an archive for each of its volumes."""
     if machine.world.faults.active("disk-full", machine):
         return job.ended_by("the disk has no room for a copy", machine.clock())

@@ -20,9 +20,9 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from statistics import median
 
-from core.cluster.agent.gondolier_backup.machine import ThisMachine
-from core.cluster.agent.gondolier_backup.settings import FOLDER, Repository, Settings
-from core.cluster.agent.gondolier_backup.sources import Found, Source
+from core.agent.backups.machine import ThisMachine
+from core.agent.backups.settings import FOLDER, Repository, Settings
+from core.agent.backups.sources import Found, Source
 from tests.benchmarks.calibration import calibrate
 
 MB, MEMORY, PASSWORD, ROUNDS = 10**6, 2 << 30, "benchmark", 3

@@ -14,11 +14,11 @@ from pathlib import Path
 
 import pytest
 
-from core.cluster.agent.gondolier_backup import repository as writing
-from core.cluster.agent.gondolier_backup.restic import Restic, ResticError
-from core.cluster.agent.gondolier_backup.service import Service
-from core.cluster.agent.gondolier_backup.settings import REQUEST, STATUS, Repository
-from core.cluster.agent.gondolier_backup.status import Status
+from core.agent.backups import repository as writing
+from core.agent.backups.restic import Restic, ResticError
+from core.agent.backups.service import Service
+from core.agent.backups.settings import REQUEST, STATUS, Repository
+from core.agent.backups.status import Status
 from tests.object_store import BUCKET, SECRET, ObjectStore, needs_store
 from tests.ports import free_port
 from tests.unit.agent.saving import PASSWORD, Host, needs_restic, state_of

@@ -14,9 +14,10 @@ from pathlib import Path
 
 import pytest
 
-from core.cluster.agent.gondolier_backup import shadow, trees
-from core.cluster.agent.gondolier_backup.restic import ResticError
-from core.cluster.agent.gondolier_backup.service import Postponed
+from core.agent.backups import shadow
+from core.agent.backups.restic import ResticError
+from core.agent.backups.service import Postponed
+from core.agent.volumes import trees
 from tests.unit.agent.saving import Host, change, needs_restic, state_of
 
 pytestmark = needs_restic

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from core.cluster.agent.gondolier_backup.settings import SETTINGS
+from core.agent.backups.settings import SETTINGS
 from tests.buckets.scheduled import PASSPHRASE, Computer, computer_at, needs_restic, scheduled_document
 from tests.object_store import SECRET, ObjectStore, needs_store
 from tests.server.commands import answer, gondolier

@@ -9,8 +9,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from core.cluster.agent.gondolier_backup.restic import Restic
-from core.cluster.agent.gondolier_backup.settings import FOLDER, REQUEST, SETTINGS, STATUS, decode_settings
+from core.agent.backups.restic import Restic
+from core.agent.backups.settings import FOLDER, REQUEST, SETTINGS, STATUS, decode_settings
 from tests.kubernetes.lab import Lab, Wire, registry_running
 from tests.kubernetes.probes import eventually
 from tests.mirror.gate import DOCKER_IMAGES

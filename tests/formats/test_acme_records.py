@@ -10,7 +10,7 @@ from pathlib import Path
 
 from cryptography import x509
 
-from core.cluster.agent.gondolier_acme.records import certificate_name, decode
+from core.agent.certificates.records import certificate_name, decode
 from core.cluster.daemons.acme import account_name
 from core.model.schema.duties import Acme
 

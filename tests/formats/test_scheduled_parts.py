@@ -8,8 +8,8 @@ import json
 import tarfile
 from pathlib import Path
 
-from core.cluster.agent.gondolier_backup.listing import archive_of
-from core.cluster.agent.gondolier_backup.parts import decode_snapshot
+from core.agent.backups.parts import decode_snapshot
+from core.agent.volumes.listing import archive_of
 
 SAMPLE = Path(__file__).with_name("scheduled-1")
 

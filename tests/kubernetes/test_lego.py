@@ -12,10 +12,10 @@ from pathlib import Path
 import pytest
 from cryptography import x509
 
-from core.cluster.agent.gondolier_acme import lego
-from core.cluster.agent.gondolier_acme.records import certificate_name
-from core.cluster.agent.gondolier_acme.schedule import Status, limit_end
-from core.cluster.agent.gondolier_acme.settings import Settings
+from core.agent.certificates import lego
+from core.agent.certificates.records import certificate_name
+from core.agent.certificates.schedule import Status, limit_end
+from core.agent.certificates.settings import Settings
 from core.cluster.spec.pki import Leaf, Pki
 from tests.kubernetes.authority import Authority, pebble_configuration
 from tests.kubernetes.lab import Wire

@@ -7,13 +7,14 @@ import hashlib
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
-from functools import cache, partial
+from functools import partial
 from itertools import product
 from pathlib import Path
 from typing import Any
 
 import yaml
 
+from core.agent.main import PATH
 from core.machines.state import DesiredState, File, combine
 from core.providers.openstack.compute.userdata import FirstBoot, cloud_config
 from tests.mirror import store
@@ -30,7 +31,6 @@ _SCRIPTS = ("core/machines/scripts/*.sh", "core/providers/mark.sh")
 """A deployment runs these over SSH; it does not install them, so their comments do not count."""
 
 _IMAGE = ("core/providers/openstack/image/elements/*/*.yaml", "core/providers/openstack/image/elements/*/*.d/*")
-_AGENT = "core/cluster/agent/**/*.py"
 
 _ENCODED_PLACEHOLDER = re.compile(r"\bP[A-Za-z0-9+/]{11,}={0,2}")
 """`<` and a letter are `P…` in base64."""
@@ -90,14 +90,8 @@ def _file_title(file: File, state: DesiredState) -> str:
 
 
 def _content(file: File) -> str:
-    """The agent's modules are copied as they are, so their source shows the change."""
-    source = _agent_modules().get(file.content)
-    return f"{source} {_digest(file.content)}" if source else file.content.decode()
-
-
-@cache
-def _agent_modules() -> dict[bytes, Path]:
-    return {file.read_bytes(): file.relative_to(ROOT) for file in sorted(ROOT.glob(_AGENT))}
+    """The units that run the agent have the digests of its parts."""
+    return "the agent" if file.path == PATH else file.content.decode()
 
 
 def _virtual_machine() -> Iterator[Section]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from pathlib import Path
 
-from core.cluster.agent.gondolier_alarms.settings import SERVER_MARK
+from core.agent.alerts.settings import SERVER_MARK
 from core.store.store import Store
 from tests.server.receiver import receiving
 from tests.server.sent_password import encoded

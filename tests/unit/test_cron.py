@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from core.support.cron import parse_schedule
+from core.agent.common.cron import parse_schedule
 
 
 def at(text: str) -> float:

@@ -15,6 +15,7 @@ import tempfile
 from pathlib import Path
 
 from core.environment.docker_hosts import engine
+from core.machines import agent
 from core.providers.nspawn import apt_archive
 from tests.kubernetes.closed_network import closed_network
 from tests.kubernetes.lab import Lab, publishers_address
@@ -77,7 +78,7 @@ def _describe(target: Path) -> str:
             lab.run("image", str(target), "--version", store.kubernetes(), "--system", "debian-13")
     elements = sorted(file for file in (target / "elements").rglob("*") if file.is_file())
     files = (target / "manifest.json", target / "build.sh", *elements)
-    ours = json.dumps([BUILDER, KERNEL_OPTIONS, engine.PACKAGES, engine.AGENT_PACKAGES])
+    ours = json.dumps([BUILDER, KERNEL_OPTIONS, engine.PACKAGES, [agent.PACKAGE]])
     return store.short_key(ours.encode(), *(file.read_bytes() for file in files))
 
 
@@ -117,7 +118,7 @@ def _download_packages(image: Path, target: Path) -> None:
     with tempfile.TemporaryDirectory() as state:
         apt = _apt_of(image, Path(state), target)
         subprocess.run([*apt, "update", "--error-on=any"], check=True)
-        wanted = (*engine.PACKAGES, *engine.AGENT_PACKAGES)
+        wanted = (*engine.PACKAGES, agent.PACKAGE)
         subprocess.run([*apt, "install", "--yes", "--download-only", "--no-install-recommends", *wanted], check=True)
     for file in target.glob("*%*.deb"):
         # apt writes the colon of an epoch as %3a, which a web server would decode.

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime
 
+from core.agent.common.quantities import memory_text
 from core.api.views import EtcdView, GatewayView, MemberView, ProxyView
-from core.support.quantities import memory_text
 from tui.widgets.table_columns import short_age
 
 Cells = Sequence[str]

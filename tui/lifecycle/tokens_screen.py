@@ -7,8 +7,8 @@ from typing import ClassVar
 
 from textual.binding import Binding, BindingType
 
+from core.agent.common.periods import parse_duration, parse_period
 from core.api.access import ROLES, Permission, Token, describe_rights
-from core.support.periods import parse_duration, parse_period
 from tui.dialogs.form import Field
 from tui.dialogs.question import Question
 from tui.dialogs.value import ValueScreen

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import replace
 
+from core.agent.common.periods import parse_period
 from core.api.live.changes import ChangesQuery
 from core.api.logs import LogQuery
 from core.api.objects import ClusterRef, Kind
 from core.api.tables import TableQuery
-from core.support.periods import parse_period
 from tui.logs.feed import TAIL, LogFeed
 from tui.main.base_screen import BaseScreen
 from tui.main.navigation import Navigation

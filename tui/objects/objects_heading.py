@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from core.actions import action
+from core.agent.common.periods import age_text
 from core.api.live.derived import PERMISSIONS
 from core.api.objects import Kind
 from core.api.status import ComponentStatus
 from core.api.tables import SourceState
 from core.support.lazy_dataclasses import dataclass
-from core.support.periods import age_text
 from tui.objects.live_table import staleness
 from tui.objects.object_view import ObjectView
 from tui.state.console_actions import key_text

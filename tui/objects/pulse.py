@@ -8,12 +8,12 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from heapq import nlargest
 
+from core.agent.common.quantities import cpu_text, memory_text
 from core.api.health import unmet_conditions
 from core.api.objects import ClusterRef
 from core.api.status import ComponentStatus
 from core.api.tables import LiveRow, Resource
 from core.api.views import Usage
-from core.support.quantities import cpu_text, memory_text
 from tui.objects.usage_columns import pressure_tone, share_text
 from tui.state.contexts import OpenContext
 from tui.state.inferences import component_label

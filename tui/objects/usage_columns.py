@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
+from core.agent.common.quantities import cpu_text, memory_text, parse_quantity
 from core.api.live.trees import TreeRow
 from core.api.objects import ClusterRef
 from core.api.tables import Bound, LiveRow, Resource, TableShape
 from core.api.views import Usage, UsagePoint
-from core.support.quantities import cpu_text, memory_text, parse_quantity
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.table import Column
 from tui.widgets.text import Tone

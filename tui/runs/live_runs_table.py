@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from core.agent.common.periods import format_duration
 from core.progress.run_view import RunView
-from core.support.periods import format_duration
 from tui.runs.report import STATES
 from tui.widgets.table import Column, Table, natural_key
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from core.agent.common.periods import format_duration
 from core.api.home.losses import loss_lines
 from core.api.home.runs import PlanChange, PlanStep, Preview, Quorum
 from core.progress.opened_ports import opening_lines
 from core.progress.plan_summary import for_reading, machines_first, plan_summary
-from core.support.periods import format_duration
 from tui.dialogs.summary_lines import summary_lines
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.text import EMPTY, Line, Span, Tone, format_count, width_of, wrap_text

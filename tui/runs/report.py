@@ -6,9 +6,9 @@ import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from datetime import datetime
 
+from core.agent.common.periods import format_duration
 from core.api.status import DeploymentStatus, ReportLine, strip_name
 from core.progress.run_view import RunView
-from core.support.periods import format_duration
 from tui.widgets.glyphs import TONE_OF, Glyphs, State
 from tui.widgets.health import age
 from tui.widgets.text import Line, Link, Span, Tone, cell, fit, width_of, wrap_text

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from datetime import datetime
 
+from core.agent.common.periods import format_duration
 from core.api.status import DeploymentStatus
-from core.support.periods import format_duration
 from tui.runs.report import STATES
 from tui.widgets.table import Column, Table
 

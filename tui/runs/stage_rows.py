@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 
+from core.agent.common.periods import format_duration
 from core.progress.run_view import RunView, StepView
 from core.progress.stage_progress import StageProgress, stage_progress
 from core.progress.stages import STAGES
-from core.support.periods import format_duration
 from tui.widgets.glyphs import TONE_OF, Glyphs
 from tui.widgets.table import natural_key
 from tui.widgets.text import Line, Span, cell

@@ -6,12 +6,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import groupby
 
+from core.agent.common.periods import format_duration
 from core.api.home.events import summarized
 from core.api.status import EndpointStatus, strip_name
 from core.progress.addresses import owner_of, widest_endpoints
 from core.progress.request_strips import Stretch
 from core.progress.run_view import RunView, StepView, cost_state
-from core.support.periods import format_duration
 from tui.runs.stage_rows import Row
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.text import EMPTY, Line, Link, Span, Tone, format_count, wrap_text

@@ -16,9 +16,9 @@ from difflib import get_close_matches
 from pathlib import Path
 from typing import TypeVar
 
+from core.agent.common.periods import parse_period
 from core.api.objects import ClusterRef
 from core.support.lazy_dataclasses import dataclass
-from core.support.periods import parse_period
 
 Named = TypeVar("Named")
 

@@ -13,9 +13,9 @@ from dataclasses import field
 from functools import lru_cache
 from typing import Any, Protocol
 
+from core.agent.common.periods import parse_duration
+from core.agent.common.quantities import parse_quantity
 from core.support.lazy_dataclasses import dataclass
-from core.support.periods import parse_duration
-from core.support.quantities import parse_quantity
 
 Compare = Callable[[Any, float], bool]
 

@@ -7,10 +7,10 @@ import shlex
 import time
 from collections.abc import Sequence
 
+from core.agent.rehearsals.result import Rehearsal
 from core.api.home.backups import RehearsedApplication, RehearsedBackup
 from core.api.home.prompts import Passphrase
 from core.backend.records import Records
-from core.cluster.agent.gondolier_backup.status import Rehearsal
 from core.engine.lock import hold_lock
 from core.engine.step import Report
 from core.environment.backups.choosing import Passphrases, choose_backup, list_all, restorable_backups

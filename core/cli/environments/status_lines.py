@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
+from core.agent.common.periods import age_text
 from core.api.data_ages import age_of_copy, data_title
 from core.api.health import impact_text
 from core.api.status import (
@@ -17,7 +18,6 @@ from core.api.status import (
     UsageStatus,
 )
 from core.cli.output import columns
-from core.support.periods import age_text
 from core.support.spelling import counted
 
 _GLYPHS = {"True": "●", "False": "✖", "Unknown": "·"}

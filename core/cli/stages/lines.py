@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
+from core.agent.common.periods import format_duration
 from core.api.status import EndpointStatus, strip_name
 from core.progress.addresses import owner_of, widest_endpoints
 from core.progress.run_view import RunView, State, StepView, cost_state
 from core.progress.stage_progress import StageProgress, stage_progress
-from core.support.periods import format_duration
 
 Piece = tuple[str, str]
 Line = tuple[Piece, ...]

@@ -12,27 +12,30 @@ from dataclasses import asdict, replace
 
 import yaml
 
-from core.cluster.agent.gondolier_acme.settings import CHALLENGES, NAME, PORT, Settings
-from core.cluster.agent.gondolier_alarms import settings as alerts
-from core.cluster.daemons.duties import alerts_file, program_state
+from core.agent.alerts import settings as alerts
+from core.agent.backups import settings as backups
+from core.agent.certificates.settings import CHALLENGES, NAME, PORT, Settings
+from core.agent.common.probe import concrete_name
+from core.cluster.daemons.alerts import alerts_file
 from core.cluster.daemons.gateway import balancer_addresses
 from core.cluster.daemons.system_objects import LABELS, Manifest
 from core.cluster.spec.blueprint import Blueprint, pair_files, render, secret_file, unit_file
 from core.cluster.spec.certificates import ACME_AGENTS
 from core.cluster.spec.layout import Node
 from core.cluster.spec.trusted_authorities import read_authorities
+from core.machines.agent import service
 from core.machines.state import Binary, DesiredState, Directory, File, Unit, stopped_units
 from core.model.schema.duties import Acme, DnsChallenge
 from core.model.schema.secret import SecretReference
 from core.providers.http_proxy import proxy_settings
 from core.store.secrets import read_secret
-from core.support.visitor import concrete_name
 
-PACKAGES = ("python3", "openssl", "ca-certificates")
+PACKAGES = ("openssl", "ca-certificates")
 
 _UNIT = f"{NAME}.service"
 _PROGRAMS = f"/usr/local/lib/{NAME}"
-_LEGO, _FORMER_PACKAGE = f"{_PROGRAMS}/lego", f"{_PROGRAMS}/gondolier_acme"
+_LEGO = f"{_PROGRAMS}/lego"
+_FORMER_MODULES = (f"{_PROGRAMS}/gondolier_acme", f"{_PROGRAMS}/core")
 _FOLDER, _PAIR = "/etc/kubernetes/acme", "/etc/kubernetes/pki/acme"
 _OPTIONAL = _SETTINGS, _ALERTS, _AUTHORITY, _KEY, _DNS, _RESOLVERS = tuple(
     f"{_FOLDER}/{name}"
@@ -61,20 +64,20 @@ def agent_state(blueprint: Blueprint, node: Node, environment: str) -> DesiredSt
     cluster, credentials = blueprint.cluster, tuple(_credentials(blueprint, node, environment))
     servers = "".join(f"nameserver {server}\n" for server in cluster.nameservers)
     resolvers = [File(_RESOLVERS, servers.encode())] if servers else []
-    proxy, program = proxy_settings(cluster.http_proxy, cluster.no_proxy), program_state(_PROGRAMS)
-    unit = unit_file(_UNIT, programs=_PROGRAMS, credentials=credentials, resolvers=resolvers, proxy=proxy)
-    files = {file.path: file for file in (*program.files, *credentials, *resolvers, unit)}
-    unused = (*(() if cluster.acme else (_LEGO,)), *(() if cluster.alerts else _OF_ALERTS))
+    proxy = proxy_settings(cluster.http_proxy, cluster.no_proxy)
+    unit = unit_file(_UNIT, credentials=credentials, resolvers=resolvers, proxy=proxy, **service("duties"))
+    files = {file.path: file for file in (*credentials, *resolvers, unit)}
+    unused = (*(() if cluster.acme else (_PROGRAMS,)), *(() if cluster.alerts else _OF_ALERTS))
     state = DesiredState(
         packages=PACKAGES,
         directories=(
-            *program.directories,
+            *[Directory(_PROGRAMS)] * bool(cluster.acme),
             Directory(_FOLDER, 0o700),
             *[Directory(alerts.FOLDER)] * bool(cluster.alerts),
         ),
         binaries=(Binary(_LEGO, "lego", blueprint.versions["lego"], "lego"),) if cluster.acme else (),
         files=tuple(files.values()),
-        absent=(*(path for path in _OPTIONAL if path not in files), *unused, _FORMER_PACKAGE),
+        absent=(*(path for path in _OPTIONAL if path not in files), *unused, *_FORMER_MODULES),
         units=(Unit(_UNIT, reads=tuple(files)),),
     )
     return blueprint.versioned(state)
@@ -130,6 +133,10 @@ def acme_objects(hosts: Sequence[str], gateways: Mapping[str, str], *, by_http: 
 
 def alerts_objects() -> list[Manifest]:
     return _objects("alerts.yaml.j2", name=alerts.NAME, lease=NAME)
+
+
+def barrier_objects() -> list[Manifest]:
+    return _objects("backup-barrier.yaml.j2", name=backups.NAME)
 
 
 def _objects(template: str, **values: object) -> list[Manifest]:

@@ -10,6 +10,7 @@ import shlex
 from collections.abc import Sequence
 from typing import Any
 
+from core.agent.common.quantities import memory_bytes
 from core.cluster.daemons.docker_engine import DAEMON, engine_state
 from core.cluster.spec.blueprint import Blueprint, Quirks, drop_in_file, unit_file, yaml_file
 from core.cluster.spec.layout import Node
@@ -18,11 +19,10 @@ from core.machines.state import Binary, DesiredState, Directory, File, Unit, com
 from core.model.checks.runtime import disabled_gates
 from core.model.schema.cluster import KubernetesCluster
 from core.providers.http_proxy import proxy_settings, proxy_variables
-from core.support.quantities import memory_bytes
 
 SOCKET = "unix:///run/cri-dockerd.sock"
 
-PACKAGES = ("docker.io", "containerd", "ca-certificates", "python3")
+PACKAGES = ("docker.io", "containerd", "ca-certificates")
 """Python relays the engine's socket to logins other than root."""
 
 UNITS = ("docker", "cri-dockerd")

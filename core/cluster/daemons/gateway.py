@@ -4,24 +4,22 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Mapping
-from functools import cache
 from pathlib import Path
 from typing import Any
 
-from core.cluster.agent.gondolier_gateway.objects import GATEWAYS_NAME
+from core.agent.gateway.objects import GATEWAYS_NAME
 from core.cluster.daemons.system_objects import LABELS
-from core.cluster.spec.blueprint import Blueprint
+from core.cluster.spec.blueprint import Blueprint, render, unit_file
 from core.cluster.spec.certificates import GATEWAYS
 from core.cluster.spec.layout import Node
+from core.machines.agent import service
 from core.machines.state import DesiredState, Directory, File, Unit, stopped_units
 
-AGENT = "/usr/local/lib/gondolier/gateway.py"
 CONFIGURATION = "/etc/gondolier/gateway.json"
 STATUS = "/var/lib/gondolier-gateway/status.json"
 """The agent's status file: `updated`, `api`, `services`, `reloads`, `last_reload`, `errors`."""
 
-_AGENT_SOURCE = Path(__file__).parents[1] / "agent"
-_PACKAGE = "/usr/local/lib/gondolier/gondolier_gateway"
+_FORMER_MODULES = ("/usr/local/lib/gondolier/gateway.py", "/usr/local/lib/gondolier/gondolier_gateway")
 _KEYS = "/etc/gondolier/pki"
 _UNIT = "/etc/systemd/system/gondolier-gateway.service"
 _DROP_IN = "/etc/systemd/system/haproxy.service.d/gondolier.conf"
@@ -47,7 +45,7 @@ RESERVED_PORTS: dict[str, str] = {
 }
 """Gateway ports that no Service can use, and what uses them; without a protocol, TCP and UDP are reserved."""
 
-PACKAGES = ("haproxy", "nftables", "conntrack", "python3", "procps")
+PACKAGES = ("haproxy", "nftables", "conntrack", "procps")
 """The distribution's packages that a gateway needs."""
 
 
@@ -72,23 +70,21 @@ def gateway_state(
         packages=PACKAGES,
         sysctls={"net.ipv4.ip_forward": "1"},
         directories=(
-            Directory("/usr/local/lib/gondolier"),
-            Directory(_PACKAGE),
             Directory("/etc/gondolier"),
             Directory(_KEYS, 0o700),
         ),
         files=(
-            *agent_files(),
             File(CONFIGURATION, (json.dumps(configuration, indent=2) + "\n").encode()),
             File(f"{_KEYS}/ca.crt", authority),
             File(f"{_KEYS}/gateway.crt", certificate),
             File(f"{_KEYS}/gateway.key", key, 0o600, secret=True),
-            File(_UNIT, _agent_file("gondolier-gateway.service")),
-            File(_DROP_IN, _agent_file("haproxy.conf")),
+            unit_file("gondolier-gateway.service", **service("gateway")),
+            File(_DROP_IN, render("haproxy.conf")),
         ),
+        absent=_FORMER_MODULES,
         units=(
             # The certificate is read again for every connection, so a new one needs no restart.
-            Unit("gondolier-gateway.service", reads=(*(file.path for file in agent_files()), CONFIGURATION, _UNIT)),
+            Unit("gondolier-gateway.service", reads=(CONFIGURATION, _UNIT)),
             Unit("haproxy.service", reads=(_DROP_IN,)),
         ),
     )
@@ -101,18 +97,10 @@ Otherwise systemd stops HAProxy first, and an agent that starts HAProxy again ca
 """
 
 NO_GATEWAY = DesiredState(
-    absent=(_PACKAGE, CONFIGURATION, _KEYS, _UNIT, _DROP_IN, "/etc/haproxy/haproxy.cfg", str(Path(STATUS).parent)),
+    absent=(*_FORMER_MODULES, _KEYS, _UNIT, _DROP_IN, "/etc/haproxy/haproxy.cfg", str(Path(STATUS).parent)),
     units=stopped_units("haproxy.service").units,
 )
-"""The desired state of a former gateway. It does not cover `AGENT`, and the packages stay installed."""
-
-
-@cache
-def agent_files() -> tuple[File, ...]:
-    """The agent's program on a gateway."""
-    modules = sorted((_AGENT_SOURCE / "gondolier_gateway").glob("*.py"))
-    package = (File(f"{_PACKAGE}/{module.name}", module.read_bytes()) for module in modules)
-    return *package, File(AGENT, _agent_file("gateway.py"), 0o755)
+"""The desired state of a former gateway. It does not cover `CONFIGURATION`, and the packages stay installed."""
 
 
 def gateway_rbac() -> list[dict[str, Any]]:
@@ -165,7 +153,3 @@ def _configuration(node: str, server: str, reserved: list[str]) -> dict[str, Any
         "key": f"{_KEYS}/gateway.key",
         "reserved_ports": reserved,
     }
-
-
-def _agent_file(name: str) -> bytes:
-    return (_AGENT_SOURCE / name).read_bytes()

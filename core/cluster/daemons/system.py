@@ -5,6 +5,7 @@ from __future__ import annotations
 from core.cluster.daemons.cri_dockerd import before_installation
 from core.cluster.spec.blueprint import Blueprint, drop_in_file
 from core.cluster.spec.layout import Node
+from core.machines.agent import agent_state
 from core.machines.state import DesiredState, Directory, combine
 from core.providers.http_proxy import APT_PROXY
 
@@ -22,7 +23,7 @@ SYSCTLS = {
 
 
 def system_state(blueprint: Blueprint, node: Node) -> DesiredState:
-    """Packages, kernel settings, and the directories that the daemons share."""
+    """Packages, the agent, kernel settings, and the directories that the daemons share."""
     state = DesiredState(
         packages=PACKAGES if blueprint.bundled else (*PACKAGES, AUTHORITIES),
         absent=() if blueprint.cluster.http_proxy else (APT_PROXY,),
@@ -38,4 +39,5 @@ def system_state(blueprint: Blueprint, node: Node) -> DesiredState:
         # As in containerd's upstream unit file.
         files=tuple(drop_in_file("containerd", setting) for setting in blueprint.oom_protection(node)),
     )
-    return combine([state, before_installation(blueprint, node)]) if blueprint.cluster.runtime == "docker" else state
+    for_docker = [before_installation(blueprint, node)] if blueprint.cluster.runtime == "docker" else []
+    return combine([state, agent_state(), *for_docker])

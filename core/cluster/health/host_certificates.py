@@ -9,10 +9,11 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 from datetime import datetime
 
+from core.agent.certificates.schedule import RATE_LIMITED, Status, problem_of, statuses_in
+from core.agent.certificates.settings import CONFIG_MAP, LEASE, NAME, PORT
+from core.agent.common.probe import concrete_name
 from core.api.health import HOST_CERTIFICATES_VALID
 from core.api.status import ConditionStatus
-from core.cluster.agent.gondolier_acme.schedule import RATE_LIMITED, Status, problem_of, statuses_in
-from core.cluster.agent.gondolier_acme.settings import CONFIG_MAP, LEASE, NAME, PORT
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.acme import account_name
 from core.cluster.dns_records import dns_records, gateways_ipv6
@@ -23,7 +24,6 @@ from core.model.schema.strings import is_private_address
 from core.support.cleaning import clean_line
 from core.support.errors import Trouble, Unknown
 from core.support.redact import redact
-from core.support.visitor import concrete_name
 
 TYPE = HOST_CERTIFICATES_VALID
 

@@ -7,12 +7,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 
+from core.agent.common.disk_space import Disk
 from core.api.health import DAEMONS_RUNNING, DISKS_HAVE_ROOM, MACHINES_ANSWER, NO_PRESSURE, NONE_ANSWERS
 from core.api.status import ConditionStatus, NodeStatus
 from core.cluster.health.node_status import pressure_warnings
 from core.machines.vitals import Ailment, Vitals
 from core.providers.machine_context import MachineContext, Node
-from core.support.disk_space import Disk
 from core.support.errors import Unreachable
 
 _AILMENTS: dict[Ailment, str] = {

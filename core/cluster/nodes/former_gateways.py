@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from functools import partial
 
 from core.cluster.context import ClusterContext
-from core.cluster.daemons.gateway import AGENT, AGENT_STOPPED, NO_GATEWAY
+from core.cluster.daemons.gateway import AGENT_STOPPED, CONFIGURATION, NO_GATEWAY
 from core.cluster.daemons.shared_address import NO_SHARED_ADDRESS
 from core.cluster.health.conditions import read_gateway
 from core.cluster.spec.certificates import delete_leaf
@@ -19,8 +19,8 @@ from core.machines.ssh.connection import Connection
 from core.machines.state import DesiredState
 from core.model.phases import Phase
 
-_TRACE = DesiredState(absent=(AGENT,))
-"""The agent's file tells a former gateway from a control plane with a user's HAProxy, so it is removed last."""
+_TRACE = DesiredState(absent=(CONFIGURATION,))
+"""This file tells a former gateway from a control plane with a user's HAProxy, so it is removed last."""
 
 _DELETE_RULES = "/usr/sbin/nft 'add table inet gondolier_gateway; delete table inet gondolier_gateway'"
 """The command that deletes the gateway's table. It adds it first, as only an existing one can be deleted.
@@ -58,7 +58,7 @@ async def former_gateways(context: ClusterContext) -> list[Node]:
 
 
 async def has_gateway_agent(connection: Connection) -> bool:
-    return AGENT in (await gather(connection, _TRACE)).paths
+    return CONFIGURATION in (await gather(connection, _TRACE)).paths
 
 
 async def _not_serving(context: ClusterContext) -> list[Change]:

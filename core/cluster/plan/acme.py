@@ -8,9 +8,9 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
+from core.agent.certificates.records import merged
+from core.agent.certificates.settings import NAME
 from core.cluster.acme_records import cluster_records, copy_to_cluster, home_records
-from core.cluster.agent.gondolier_acme.records import merged
-from core.cluster.agent.gondolier_acme.settings import NAME
 from core.cluster.context import ClusterContext, single_change
 from core.cluster.daemons.acme import WITHOUT_AGENT, acme_objects, agent_state, alerts_objects, gateway_addresses
 from core.cluster.daemons.system_objects import Manifest, is_managed

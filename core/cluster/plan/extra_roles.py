@@ -8,7 +8,7 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
-from core.cluster.agent.gondolier_gateway.objects import GATEWAYS_NAME
+from core.agent.gateway.objects import GATEWAYS_NAME
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.gateway import balancer_address
 from core.cluster.nodes.former_gateways import former_gateways, former_gateways_step

@@ -8,10 +8,11 @@ from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 
+from core.agent.certificates.lego import TIMEOUT
+from core.agent.certificates.records import certificate_name
+from core.agent.certificates.settings import CONFIG_MAP
+from core.agent.common.probe import concrete_name
 from core.cluster.acme_records import cluster_records, copy_to_home, home_records
-from core.cluster.agent.gondolier_acme.lego import TIMEOUT
-from core.cluster.agent.gondolier_acme.records import certificate_name
-from core.cluster.agent.gondolier_acme.settings import CONFIG_MAP
 from core.cluster.context import ClusterContext
 from core.cluster.health.host_certificates import Finding, observe_hosts
 from core.cluster.waiting import api_problem, wait_until_done
@@ -19,7 +20,6 @@ from core.engine.step import Change, Report, Step
 from core.model.phases import Phase
 from core.model.schema.duties import Acme
 from core.support.deadlines import Deadline
-from core.support.visitor import concrete_name
 
 _PATIENCE = TIMEOUT + 30
 _UNDER_WAY = ("Pending", "NoRoute", "Ordering")

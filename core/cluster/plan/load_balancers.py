@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from core.cluster.agent.gondolier_gateway.objects import gateways_of
+from core.agent.gateway.objects import gateways_of
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.gateway import addresses_object
 from core.cluster.objects import get_live

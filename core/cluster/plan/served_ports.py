@@ -6,8 +6,8 @@ import json
 from collections.abc import Sequence
 from dataclasses import replace
 
-from core.cluster.agent.gondolier_gateway.decisions import publications
-from core.cluster.agent.gondolier_gateway.objects import service_of
+from core.agent.gateway.decisions import publications
+from core.agent.gateway.objects import service_of
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.gateway import CONFIGURATION, RESERVED_PORTS, STATUS
 from core.cluster.firewall.rules import NAME as FIREWALL

@@ -6,6 +6,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from core.cluster.context import ClusterContext, single_change
+from core.cluster.daemons.acme import barrier_objects
 from core.cluster.daemons.balancer import balancer_state, without_unneeded_balancer
 from core.cluster.daemons.container_runtime import runtime_state
 from core.cluster.daemons.control_plane import control_plane_state
@@ -167,7 +168,8 @@ def api_step(context: ClusterContext) -> Step:
 
 def access_step(context: ClusterContext) -> Step:
     def manifests() -> list[Manifest]:
-        return [*access_objects(context.blueprint), *network_of(context.blueprint).access_objects(), *gateway_rbac()]
+        of_agents = [*gateway_rbac(), *barrier_objects()]
+        return [*access_objects(context.blueprint), *network_of(context.blueprint).access_objects(), *of_agents]
 
     return objects_step(context, Phase.RBAC, "access rules", manifests)
 

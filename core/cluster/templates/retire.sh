@@ -16,6 +16,7 @@ release() {
     [ ! -e /usr/local/sbin/gondolier-nftables ] || /usr/local/sbin/gondolier-nftables end || fail "nftables kept its rules"
     rm -rf /usr/local/sbin/gondolier-nftables /run/gondolier-nftables
     rm -f /etc/apt/apt.conf.d/90gondolier-proxy /etc/systemd/system/docker.service.d/gondolier-proxy.conf
+    rm -f /usr/local/lib/gondolier/agent.pyz /run/gondolier-agent.pyz
     systemctl daemon-reload
     left=$(systemctl is-active "$@" | grep -cx active)
     [ "$left" = 0 ] || fail "$left daemons still run"

@@ -13,8 +13,8 @@ from dataclasses import dataclass
 from core.cluster.context import ClusterContext
 from core.cluster.spec.layout import Node
 from core.cluster.volumes.local import LocalVolume, local_volumes
+from core.machines.copying import early_directory
 from core.machines.directory_trees import Tree, find_trees, new_stamp
-from core.machines.early_copy import early_directory
 from core.support.errors import Trouble
 
 EMPTY_START = 1

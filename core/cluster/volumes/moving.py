@@ -24,7 +24,7 @@ from core.engine.step import Report
 from core.kube.client.api import Cluster
 from core.kube.operations.image_pulls import pull_images
 from core.machines import directory_trees
-from core.machines.early_copy import EarlyCopy, abandon_early_copy
+from core.machines.copying import Transfer, abandon_early_copy
 from core.machines.ssh.connection import Connection
 from core.support.errors import Refusal, Transient, Trouble
 
@@ -179,9 +179,9 @@ async def abandon_early_copies(context: ClusterContext, survey: Survey, volume: 
 
 async def _prepare(
     context: ClusterContext, move: VolumeMove, report: Report, evict: Evict | None
-) -> dict[str, EarlyCopy]:
+) -> dict[str, Transfer]:
     """Pull images and copy data while the pods still run, then evict them; returns the early copies by volume."""
-    api, early = await context.api(), dict[str, EarlyCopy]()
+    api, early = await context.api(), dict[str, Transfer]()
     consumers = [pod for volume in move.volumes for pod in await binding.consumers_of(api, volume)]
     if running := [pod for pod in consumers if pod["spec"]["nodeName"] == move.source]:
         if not move.parked:
@@ -189,7 +189,8 @@ async def _prepare(
         source, target = await _connect(context, move.source), await _connect(context, move.target)
         for volume in move.volumes:
             report(f"{volume.title}: copying its data from {move.source} to {move.target} while it is in use")
-            early[volume.name] = await EarlyCopy.begin(source, target, volume.directory)
+            early[volume.name] = Transfer(source, volume.directory, target, volume.directory)
+            await early[volume.name].begin()
     if evict is not None and running:
         await evict(
             [pod["metadata"]["uid"] for volume in move.volumes for pod in await binding.consumers_of(api, volume)],
@@ -199,7 +200,7 @@ async def _prepare(
 
 
 async def _copy(
-    source: Connection, target: Connection, directory: str, stamp: str, early: EarlyCopy | None, *, report: Report
+    source: Connection, target: Connection, directory: str, stamp: str, early: Transfer | None, *, report: Report
 ) -> str:
     """Copy a directory by finishing its early copy, or from scratch if there is none or it cannot be finished."""
     if early is not None:
@@ -209,8 +210,7 @@ async def _copy(
             raise
         except Trouble as trouble:
             report(f"copying all of {directory} again: {trouble.what}", "warning")
-            await abandon_early_copy(target, directory)
-    return await directory_trees.copy_tree(source, directory, target, directory, stamp)
+    return await Transfer(source, directory, target, directory).finish(stamp)
 
 
 async def _move(
@@ -218,7 +218,7 @@ async def _move(
     survey: Survey,
     volume: LocalVolume,
     move: VolumeMove,
-    early: EarlyCopy | None,
+    early: Transfer | None,
     *,
     report: Report,
 ) -> None:

@@ -8,7 +8,7 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from core.api.built_in import built_in
+from core.agent.common.kubernetes import replica_of
 from core.cluster.volumes.local import LocalVolume
 from core.cluster.volumes.scheduling import Pod, fits, tolerates
 from core.kube.client import paths
@@ -123,13 +123,6 @@ def is_active(pod: Object) -> bool:
 def _template(owner: Object, template: Object) -> Pod:
     metadata, labels = owner["metadata"], template.get("metadata", {}).get("labels") or {}
     return Pod(metadata["namespace"], labels, template["spec"], replica_of=replica_of(metadata))
-
-
-def replica_of(metadata: Object) -> str:
-    """The uid of the StatefulSet or custom resource that controls a pod, whose pods may replicate each other's data."""
-    owners = (owner for owner in metadata.get("ownerReferences") or () if owner.get("controller"))
-    sets = (owner for owner in owners if built_in(owner["apiVersion"], owner["kind"]) in ("StatefulSet", ""))
-    return next((str(owner["uid"]) for owner in sets), "")
 
 
 def _replicas(stateful: Object, volumes: Sequence[LocalVolume]) -> Iterator[Pod]:

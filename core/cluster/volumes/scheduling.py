@@ -13,8 +13,8 @@ from functools import cached_property, reduce
 from operator import or_
 from typing import Any
 
+from core.agent.common.quantities import parse_quantity
 from core.kube.client.api import Object
-from core.support.quantities import parse_quantity
 
 
 @dataclass(frozen=True)

@@ -7,9 +7,9 @@ from collections.abc import Awaitable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
+from core.agent.alerts.ledger import Ledger, decode, newest
+from core.agent.alerts.settings import LEDGER_OF_HOSTS, LEDGER_OF_NODES
 from core.api.status import ComponentStatus, ConditionStatus
-from core.cluster.agent.gondolier_alarms.ledger import Ledger, decode, newest
-from core.cluster.agent.gondolier_alarms.settings import LEDGER_OF_HOSTS, LEDGER_OF_NODES
 from core.environment.context import EnvironmentContext, MachineOwner
 from core.providers.machine_context import Node
 from core.support.errors import Trouble

@@ -5,19 +5,20 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from core.cluster.agent.gondolier_alarms.settings import FOLDER, NAME
-from core.cluster.daemons.duties import alerts_file, program_state
+from core.agent.alerts.settings import FOLDER, NAME
+from core.cluster.daemons.alerts import alerts_file
 from core.cluster.spec.blueprint import unit_file
 from core.engine.step import Change, Report, Step
 from core.environment.host_context import HostContext
+from core.machines.agent import service
 from core.machines.ssh.connection import Connection
-from core.machines.state import DesiredState, Directory, Unit, combine, stopped_units
+from core.machines.state import DesiredState, Directory, Unit, stopped_units
 from core.model.phases import Phase
 from core.model.schema.duties import Alerts
 from core.providers.http_proxy import proxy_settings
 
-_UNIT, _PROGRAMS, _SETTINGS = f"{NAME}.service", f"/usr/local/lib/{NAME}", "/etc/gondolier/alerts.json"
-_WITHOUT = replace(stopped_units(_UNIT), absent=(_PROGRAMS, _SETTINGS, FOLDER))
+_UNIT, _FORMER_MODULES, _SETTINGS = f"{NAME}.service", f"/usr/local/lib/{NAME}", "/etc/gondolier/alerts.json"
+_WITHOUT = replace(stopped_units(_UNIT), absent=(_FORMER_MODULES, _SETTINGS, FOLDER))
 
 _INSTALLED = "alerts-agent"
 """Key in the store: there for as long as the host's machine may have the service."""
@@ -32,10 +33,10 @@ def agent_steps(host: HostContext) -> list[Step]:
 
 def agent_state(host: HostContext, alerts: Alerts) -> DesiredState:
     settings = alerts_file(_SETTINGS, alerts, (host.environment, host.component, host.node.name), {})
-    proxy, program = proxy_settings(host.host.http_proxy, host.host.no_proxy), program_state(_PROGRAMS)
-    files = (settings, unit_file(_UNIT, programs=_PROGRAMS, credentials=[settings], proxy=proxy))
-    unit = Unit(_UNIT, reads=tuple(file.path for file in (*program.files, *files)))
-    return combine([program, DesiredState(directories=(Directory(FOLDER),), files=files, units=(unit,))])
+    proxy = proxy_settings(host.host.http_proxy, host.host.no_proxy)
+    files = (settings, unit_file(_UNIT, credentials=[settings], proxy=proxy, **service("duties")))
+    unit = Unit(_UNIT, reads=tuple(file.path for file in files))
+    return DesiredState(directories=(Directory(FOLDER),), files=files, absent=(_FORMER_MODULES,), units=(unit,))
 
 
 def _installation(host: HostContext, alerts: Alerts) -> Step:

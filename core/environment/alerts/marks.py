@@ -7,8 +7,8 @@ import logging
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager, suppress
 
-from core.cluster.agent.gondolier_alarms.settings import RUN_MARK, SERVER_MARK
-from core.cluster.agent.gondolier_backup import settings as backup
+from core.agent.alerts.settings import RUN_MARK, SERVER_MARK
+from core.agent.backups import settings as backup
 from core.environment.context import EnvironmentContext, MachineOwner
 from core.model.schema.duties import Alerts
 from core.store.secrets import read_secret_url

@@ -6,7 +6,10 @@ import json
 from collections.abc import Sequence
 from dataclasses import asdict, replace
 
-from core.cluster.agent.gondolier_alarms.settings import JSON, TARGETS, Targets
+from core.agent.alerts.settings import TARGETS, Targets
+from core.agent.common.disk_space import HOST_PATHS, NODE_PATHS
+from core.agent.common.probe import Answer
+from core.agent.common.records import JSON
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.kubelet import kubelet_configuration
 from core.cluster.spec.blueprint import Quirks
@@ -19,8 +22,6 @@ from core.machines.state import DesiredState, File
 from core.model.phases import Phase
 from core.model.schema.release import HelmRelease
 from core.providers.machine_context import MachineContext, Node
-from core.support.disk_space import HOST_PATHS, NODE_PATHS
-from core.support.visitor import Answer
 from core.workloads.releases.installed import release_ref
 
 _PATIENCE = 5.0

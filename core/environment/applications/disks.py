@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 
+from core.machines.copying import begin_copy, finish_copy
 from core.machines.directory_trees import find_trees, free_bytes, remove_tree, run_on_tree
 from core.machines.host_paths import refill
 from core.machines.ssh.connection import Connection
@@ -34,10 +35,14 @@ class MachineDisks:
                 return f"{machine} needs {needed >> 20:,} MiB of free space for that, and has {free >> 20:,}"
         return ""
 
+    async def begin(self, volumes: Sequence[Volume], place: int) -> None:
+        for volume in volumes:
+            await begin_copy(await self.connect(volume.machine), volume.directory, volume.place(place))
+
     async def write(self, volumes: Sequence[Volume], copy: Copy) -> None:
         for volume in volumes:
             connection = await self.connect(volume.machine)
-            await run_on_tree(connection, "duplicate", volume.directory, volume.place(copy.place), stamp=copy.stamp)
+            await finish_copy(connection, volume.directory, volume.place(copy.place), copy.stamp)
 
     async def has(self, volume: Volume, copy: Copy) -> bool:
         if not volume.directory:

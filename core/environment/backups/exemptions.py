@@ -6,9 +6,9 @@ import json
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
+from core.agent.backups.settings import is_exempt
 from core.api.health import BACKUP_VERIFIED, BACKUPS_ON_SCHEDULE
 from core.api.status import ConditionStatus
-from core.cluster.agent.gondolier_backup.settings import is_exempt
 from core.environment.backups.volume_index import Data
 from core.model.schema.declaration import Declaration
 from core.support.errors import Trouble

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import time
 
+from core.agent.common.periods import age_text
 from core.api.health import BACKUP_VERIFIED
 from core.api.status import ConditionStatus
 from core.environment.backups.coverage import record_contents
 from core.environment.backups.volume_index import Contents
 from core.store.export_file import Label
 from core.store.store import Store
-from core.support.periods import age_text
 
 _VERIFIED, _SCHEDULE, _FAILED = "verified-backup", "backup-schedule", "failed-backups"
 _MOST_FAILED = 1000

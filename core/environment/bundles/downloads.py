@@ -18,6 +18,7 @@ from core.environment.backups.scheduled import service
 from core.environment.backups.scheduled.savers import savers
 from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts import engine
+from core.machines import agent
 from core.machines.artifacts.table import ARCHITECTURES
 from core.machines.bundle.archive import Bundle, Engine, image_member, package_member, program_member
 from core.machines.bundle.repository import check_system
@@ -67,7 +68,7 @@ def required_downloads(context: EnvironmentContext, extra_images: tuple[str, ...
         for image in network_images(blueprint):
             downloads.add_image("containerd", image, registry, cluster.name)
     for host in context.environment.hosts():
-        downloads.packages.update(engine.PACKAGES, engine.AGENT_PACKAGES, host.packages)
+        downloads.packages.update(engine.PACKAGES, [agent.PACKAGE], host.packages)
         for image in _from_registries(host.applications):
             downloads.add_image("docker", image, host.registry, host.name)
     if savers(context):

@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from copy import copy
 
+from core.agent.common.probe import TIMEOUT, Answer, Request
 from core.catalogue.kept_images import expand_as_deployed
 from core.environment.context import EnvironmentContext
 from core.environment.costs.way import Port, Reply, Way, port_of
@@ -21,7 +22,7 @@ from core.model.environment import Environment
 from core.model.schema.release import HelmRelease
 from core.store.documents import parse_stored, with_attachments
 from core.support.errors import Trouble, Unknown, Unreachable
-from core.support.visitor import TIMEOUT, Answer, Request, ask_all
+from core.support.http.probing import ask_all
 
 Replies = dict[Way, Reply]
 """A way is missing if its request could not be sent."""

@@ -7,8 +7,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from core.agent.common.probe import Request
 from core.environment.visits.route import Route
-from core.support.visitor import Request
 
 
 class Port(NamedTuple):

@@ -10,6 +10,7 @@ from contextlib import asynccontextmanager, contextmanager
 from contextvars import copy_context
 from typing import Any
 
+from core.agent.common.probe import TIMEOUT as SHORT_TIMEOUT
 from core.engine.cost import summarized
 from core.engine.plan import describe_error
 from core.engine.step import Change, Report, Step
@@ -23,7 +24,6 @@ from core.environment.costs.lookout import Lookout, Replies
 from core.environment.costs.sampling import TIMEOUT, Sampler
 from core.environment.costs.way import Port, Way
 from core.environment.restricted_deployment import is_warning
-from core.support.visitor import TIMEOUT as SHORT_TIMEOUT
 
 _FIRST_LOOK_SECONDS = 40.0
 _REFRESH_SECONDS = 2.0

@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from pathlib import Path
 from urllib.parse import urlsplit
 
 from core.cluster.daemons.docker_engine import engine_state
 from core.cluster.firewall import tables
 from core.cluster.firewall.metadata import metadata_state
+from core.cluster.spec.blueprint import unit_file
 from core.engine.step import Step
 from core.environment.docker_hosts import jobs
 from core.environment.host_context import HostContext
-from core.machines.state import DesiredState, Directory, File, Unit
+from core.machines.agent import agent_state, service
+from core.machines.state import DesiredState, Unit, combine
 from core.machines.vitals import Daemon
 from core.model.machine_settings import CONTAINERD, MachineSettings
 from core.model.phases import Phase
@@ -23,7 +24,6 @@ from core.providers.machine_context import Node
 from core.providers.provisioning import create_step, ssh_step
 from core.providers.settings_step import settings_steps
 from core.support.errors import Refusal
-from core.workloads.docker import agent
 
 DOCKER = "docker.service"
 
@@ -32,14 +32,9 @@ _ENGINE = "docker.io"
 PACKAGES = (_ENGINE, "iptables", "nftables", "ca-certificates")
 """Debian's Docker Engine and its dependencies, and what loads Gondolier's rules."""
 
-AGENT_PACKAGES = ("python3",)
-"""Packages of the helper programs: liveness checks, jobs, and access for logins other than root."""
-
 _OLD_DOCKER = ("debian 11", "debian 12")
 
-_AGENT = Path(agent.__file__).parent
-_LIVENESS = "/usr/local/lib/gondolier/liveness.py"
-_LIVENESS_UNIT = "/etc/systemd/system/gondolier-liveness.service"
+_LIVENESS, _FORMER_LIVENESS = "gondolier-liveness.service", "/usr/local/lib/gondolier/liveness.py"
 
 
 def machine_steps(context: HostContext, spec: Callable[[Node], MachineSpec]) -> list[Step]:
@@ -49,9 +44,11 @@ def machine_steps(context: HostContext, spec: Callable[[Node], MachineSpec]) -> 
     # The package starts the engine, so whether a restart is needed is known only after the installation.
     system = context.state_step(
         Phase.SYSTEM,
-        f"Docker's packages on {node.name}",
+        f"Docker's packages and the agent on {node.name}",
         node,
-        lambda: DesiredState(packages=packages(context), absent=() if proxy else (APT_PROXY,)),
+        lambda: combine(
+            [DesiredState(packages=packages(context), absent=() if proxy else (APT_PROXY,)), agent_state()]
+        ),
         deadline=900,
     )
     record = context.quirks.settings_record if context.quirks else None
@@ -93,7 +90,7 @@ def has_liveness(host: DockerStandaloneHost) -> bool:
 
 def host_daemons(host: DockerStandaloneHost) -> list[Daemon]:
     """The daemons that a host has to run."""
-    agents = ["gondolier-liveness.service"] if has_liveness(host) else []
+    agents = [_LIVENESS] if has_liveness(host) else []
     agents += ["gondolier-alerts.service"] if host.alerts else []
     agents += [jobs.UNIT] if jobs.has_jobs(host) else []
     # Without a unit for containerd, the engine starts one itself.
@@ -103,14 +100,8 @@ def host_daemons(host: DockerStandaloneHost) -> list[Daemon]:
 
 def liveness_state() -> DesiredState:
     """The service that runs liveness probes, which it reads from the containers' labels."""
-    return DesiredState(
-        directories=(Directory("/usr/local/lib/gondolier"),),
-        files=(
-            File(_LIVENESS, (_AGENT / "liveness.py").read_bytes()),
-            File(_LIVENESS_UNIT, (_AGENT / "gondolier-liveness.service").read_bytes()),
-        ),
-        units=(Unit("gondolier-liveness.service", reads=(_LIVENESS, _LIVENESS_UNIT)),),
-    )
+    unit = unit_file(_LIVENESS, **service("liveness"))
+    return DesiredState(files=(unit,), absent=(_FORMER_LIVENESS,), units=(Unit(_LIVENESS, reads=(unit.path,)),))
 
 
 def packages(context: HostContext) -> tuple[str, ...]:
@@ -121,11 +112,7 @@ def packages(context: HostContext) -> tuple[str, ...]:
     """
     if not (context.host.registry.mirror_needs_names or context.has_docker_ce):
         check_mirror(context.host.registry.mirror, context.release, context.node.name)
-    machine = context.machines.get(context.node.name)
-    relayed = machine is not None and machine.user != "root"
-    has_agent = has_liveness(context.host) or context.host.alerts or jobs.has_jobs(context.host)
-    needed = PACKAGES + AGENT_PACKAGES if relayed or has_agent else PACKAGES
-    return tuple(name for name in needed if name != _ENGINE or not context.has_docker_ce)
+    return tuple(name for name in PACKAGES if name != _ENGINE or not context.has_docker_ce)
 
 
 def check_mirror(mirror: str | None, release: str, machine: str) -> None:

@@ -5,22 +5,21 @@ from __future__ import annotations
 import json
 from collections.abc import Sequence
 from dataclasses import asdict, replace
-from pathlib import Path
 
+from core.cluster.spec.blueprint import unit_file
 from core.engine.step import Change, Report, Step
 from core.environment.host_context import HostContext
+from core.machines.agent import service
 from core.machines.ssh.connection import Connection
 from core.machines.state import DesiredState, Directory, File, Unit, stopped_units
 from core.model.phases import Phase
 from core.model.schema.container import Application, Job
 from core.model.schema.docker_host import DockerStandaloneHost
-from core.support import cron
-from core.workloads.docker.agent import jobs as agent
 from core.workloads.jobs.runs import Launch
 
 UNIT = "gondolier-jobs.service"
-_PROGRAMS, _SETTINGS = "/usr/local/lib/gondolier-jobs", "/etc/gondolier/jobs"
-_WITHOUT = replace(stopped_units(UNIT), absent=(_PROGRAMS, _SETTINGS))
+_FORMER_MODULES, _SETTINGS = "/usr/local/lib/gondolier-jobs", "/etc/gondolier/jobs"
+_WITHOUT = replace(stopped_units(UNIT), absent=(_FORMER_MODULES, _SETTINGS))
 
 _INSTALLED = "jobs-agent"
 """Key in the store: there for as long as the host's machine may have the service."""
@@ -40,14 +39,13 @@ def job_steps(host: HostContext) -> list[Step]:
 
 def agent_state(host: DockerStandaloneHost) -> DesiredState:
     """The service, and the names of the schedules that count; each has a file once its version is ready."""
-    sources = (Path(agent.__file__), Path(cron.__file__))
-    files = [File(f"{_PROGRAMS}/{source.name}", source.read_bytes()) for source in sources]
-    files.append(File(f"/etc/systemd/system/{UNIT}", sources[0].with_name(UNIT).read_bytes()))
+    unit = unit_file(UNIT, **service("jobs"))
     names = [f"{each.name}.{job.name}" for each in host.applications for job in each.jobs if job.schedule]
     return DesiredState(
-        directories=(Directory(_PROGRAMS), Directory(_SETTINGS, 0o700)),
-        files=(*files, File(f"{_SETTINGS}/scheduled", f"{json.dumps(names)}\n".encode())),
-        units=(Unit(UNIT, reads=tuple(file.path for file in files)),),
+        directories=(Directory(_SETTINGS, 0o700),),
+        files=(unit, File(f"{_SETTINGS}/scheduled", f"{json.dumps(names)}\n".encode())),
+        absent=(_FORMER_MODULES,),
+        units=(Unit(UNIT, reads=(unit.path,)),),
     )
 
 

@@ -7,11 +7,11 @@ import socket
 from collections.abc import Iterable, Iterator
 from functools import partial
 
+from core.agent.common.threads import in_thread
 from core.environment.context import EnvironmentContext
 from core.environment.firewall.admitted import Addresses
 from core.model.schema.strings import is_address
 from core.support.errors import Transient
-from core.support.visitor import in_thread
 
 _NO_SUCH_NAME = (socket.EAI_NONAME, socket.EAI_NODATA)
 

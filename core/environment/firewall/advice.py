@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from ipaddress import ip_address, ip_network
 
-from core.cluster.agent.gondolier_gateway.objects import service_of
+from core.agent.gateway.objects import service_of
 from core.cluster.context import ClusterContext
 from core.cluster.firewall.listeners import Listeners
 from core.cluster.firewall.rules import API, DECLARED, SSH, OpenPorts, Rules

@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from core.agent.common.disk_space import Disk, disk_problem
 from core.api.status import ApplicationStatus, ComponentStatus, ConditionStatus, PoolStatus
 from core.cluster.context import ETCD_STARTED, ClusterContext
 from core.cluster.daemons.kubelet import kubelet_settings
@@ -23,7 +24,6 @@ from core.environment.kinds.addon_conditions import addon_conditions
 from core.environment.kinds.probing import with_causes, with_reboots
 from core.environment.restricted_deployment import Restriction
 from core.model.schema.cluster import KubernetesCluster
-from core.support.disk_space import Disk, disk_problem
 from core.support.errors import Refusal, Trouble, Unknown
 from core.workloads.pods.context import WorkloadContext
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from core.agent.common.disk_space import disk_problem
 from core.api.status import ComponentStatus, ConditionStatus
 from core.cluster.health.machines import answer_conditions, daemon_conditions, disk_conditions
 from core.engine.step import Change, Step
@@ -15,7 +16,6 @@ from core.environment.kinds.probing import with_causes, with_reboots
 from core.environment.restricted_deployment import Restriction
 from core.model.phases import Phase
 from core.model.schema.docker_host import DockerStandaloneHost
-from core.support.disk_space import disk_problem
 from core.workloads.jobs.before_version import precedes_creation
 from core.workloads.pods.context import WorkloadContext
 

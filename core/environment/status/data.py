@@ -7,9 +7,9 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
+from core.agent.rehearsals.result import Rehearsal
 from core.api.health import DATA_PERSISTENT
 from core.api.status import ComponentStatus, ConditionStatus, DataStatus, NodeStatus
-from core.cluster.agent.gondolier_backup.status import Rehearsal
 from core.cluster.health.conditions import CHECK_TIMEOUT
 from core.environment.anonymous_volumes.in_clusters import find_in_existing
 from core.environment.anonymous_volumes.records import AnonymousVolume

@@ -9,6 +9,7 @@ import asyncio
 from contextlib import suppress
 from functools import partial
 
+from core.agent.common.disk_space import HOST_PATHS, NODE_PATHS
 from core.cluster.context import ClusterContext
 from core.cluster.health.daemons import node_daemons
 from core.environment.backups.scheduled.savers import savers
@@ -23,7 +24,6 @@ from core.machines.ssh.connection import Connection
 from core.machines.ssh.silence import RollCall, Silent
 from core.machines.vitals import Daemon, Vitals, examine
 from core.providers.machine_context import MachineContext, Node, host_facts
-from core.support.disk_space import HOST_PATHS, NODE_PATHS
 from core.support.errors import Trouble, Unreachable
 
 _KNOCK_DELAY = 0.5

@@ -7,9 +7,9 @@ from datetime import datetime
 
 from cryptography import x509
 
+from core.agent.common.probe import Answer, Request
 from core.environment.visits.declared_ports import HTTPS
 from core.environment.visits.route import Entrance, Route
-from core.support.visitor import Answer, Request
 
 
 def handshake(route: Route, entrance: Entrance) -> Request:

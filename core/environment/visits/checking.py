@@ -10,6 +10,7 @@ from datetime import UTC, datetime
 from functools import partial
 from itertools import groupby
 
+from core.agent.common.probe import TIMEOUT, Answer, Request
 from core.api.status import Health
 from core.cluster.daemons import haproxy_statistics
 from core.environment.context import EnvironmentContext
@@ -23,7 +24,6 @@ from core.environment.visits.route import Entrance, Route
 from core.environment.visits.routes import API_SECONDS, entrances, has_api
 from core.machines.ssh.connection import Connection
 from core.support.errors import Trouble, Unknown
-from core.support.visitor import TIMEOUT, Answer, Request
 
 _MAX_TRIALS = 20
 """The number of routes whose hops are tried from one entrance; so many failing ports have a common cause."""

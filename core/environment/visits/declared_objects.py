@@ -7,8 +7,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
-from core.cluster.agent.gondolier_gateway.decisions import wishes
-from core.cluster.agent.gondolier_gateway.objects import Service, service_of
+from core.agent.gateway.decisions import wishes
+from core.agent.gateway.objects import Service, service_of
 from core.cluster.openings import ENTRY_POINTS
 from core.environment.visits.declared_ports import HTTP, HTTPS
 from core.environment.visits.route import Backing, Page, Route

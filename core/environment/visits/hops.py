@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from core.agent.common.probe import LOOPS, REFUSED, SILENT, TIMEOUT, Answer, Request
 from core.environment.visits.backends import Backend
 from core.environment.visits.firewall import Firewall, blame, suspicion
 from core.environment.visits.route import Entrance, Route
-from core.support.visitor import LOOPS, REFUSED, SILENT, TIMEOUT, Answer, Request
 
 Answers = Mapping[Request, Sequence[Answer]]
 Servers = Mapping[int, Mapping[tuple[str, int], bool]]

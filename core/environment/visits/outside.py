@@ -9,6 +9,8 @@ from dataclasses import dataclass
 from functools import partial
 from ipaddress import ip_address
 
+from core.agent.common.probe import CAN_KNOCK, UNTRUSTED, Answer, Request, concrete_name
+from core.agent.common.threads import in_thread
 from core.cluster.dns_records import gateways_ipv6
 from core.environment.context import EnvironmentContext
 from core.environment.visits.firewall import blame, watching_firewalls
@@ -16,7 +18,7 @@ from core.environment.visits.pace import Ask, Pace
 from core.environment.visits.route import Entrance, Route
 from core.environment.visits.routes import entrances, is_in_sight
 from core.machines.observed import HostFacts
-from core.support.visitor import CAN_KNOCK, UNTRUSTED, Answer, Request, ask_all, concrete_name, in_thread
+from core.support.http.probing import ask_all
 
 _SECONDS = 1.5
 _CLOSED = "; the environment's firewall opens it only if `gateways.open_ports` or `firewall.ports` has it"

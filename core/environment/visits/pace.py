@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal, NamedTuple, TypeVar, cast
 
-from core.support.visitor import UNTRUSTED, Answer, Request
+from core.agent.common.probe import UNTRUSTED, Answer, Request
 
 T = TypeVar("T")
 Send = Callable[[Sequence[Request]], Awaitable[list[Answer]]]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from core.support.visitor import TIMEOUT, Answer, Request
+from core.agent.common.probe import TIMEOUT, Answer, Request
 
 
 @dataclass(frozen=True, slots=True)

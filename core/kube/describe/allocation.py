@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from core.agent.common.quantities import cpu_text, memory_text, parse_quantity
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.describe.formatting import Object, section, table, value_at
 from core.kube.rows import Metadata, Part
 from core.support.errors import Trouble
-from core.support.quantities import cpu_text, memory_text, parse_quantity
 
 _BOUNDS = ("requests", "limits")
 _MAIN = ("cpu", "memory")

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from datetime import UTC, datetime
 
+from core.agent.common.periods import age_text
 from core.api.built_in import built_in
 from core.api.objects import Target
 from core.kube.client import paths
@@ -18,7 +19,6 @@ from core.kube.rows import EventRow
 from core.kube.rows.status_text import event_time
 from core.kube.tables.events import event_count
 from core.support.errors import Trouble
-from core.support.periods import age_text
 from core.support.redact.objects import hide_copies
 
 _MOST_EVENTS = 30

@@ -11,8 +11,8 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from core.agent.common.quantities import parse_quantity
 from core.kube.describe.formatting import Object, section, value_at
-from core.support.quantities import parse_quantity
 from core.support.redact.texts import HIDDEN
 
 Source = tuple[str, str]

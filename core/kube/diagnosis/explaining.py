@@ -9,6 +9,7 @@ from datetime import datetime
 from functools import partial
 from typing import Any
 
+from core.agent.common.periods import age_text
 from core.api.live.diagnosis import Diagnosis, Finding
 from core.api.objects import Target
 from core.kube.client import paths
@@ -46,7 +47,6 @@ from core.kube.diagnosis.workloads import (
 from core.kube.rows import CronJobRow, DaemonSetRow, IngressRow, ServiceRow
 from core.kube.rows.status_text import pod_ready, pod_summary
 from core.kube.tables.kinds import ENDPOINT_SLICE, JOB, SERVICE
-from core.support.periods import age_text
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,12 +10,12 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
+from core.agent.common.quantities import parse_quantity
 from core.api.live.diagnosis import ActionLink, Finding
 from core.kube.diagnosis.facts import Facts, condition_evidence, condition_of, event_evidence
 from core.kube.diagnosis.objects import Container, Node, Pod
 from core.kube.diagnosis.phrases import join_names, one_line
 from core.kube.tables.kinds import NODE
-from core.support.quantities import parse_quantity
 
 _TOTAL = re.compile(r"0/(\d+) nodes are available: (.*)", re.DOTALL)
 _REASON = re.compile(r"(\d+) ((?:Insufficient|Too many|node\(s\)).*?)(?=, \d+ |\. |\.?$)")

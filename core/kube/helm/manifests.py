@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
+from core.agent.common.quantities import parse_quantity
 from core.kube.client.api import Object
 from core.kube.comparison.order import are_named, is_reordered
 from core.kube.helm.storage import Hook, Release
@@ -17,7 +18,6 @@ from core.model.parsing.published_yaml import read_published
 from core.model.parsing.syntax_problems import UnreadableYaml
 from core.model.parsing.yaml_scalars import object_scalar
 from core.support.errors import Trouble
-from core.support.quantities import parse_quantity
 from core.support.redact.known import NO_SECRETS, KnownSecrets
 from core.support.redact.objects import hide_secrets, secrets_in
 

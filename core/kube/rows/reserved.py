@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from functools import lru_cache
 
+from core.agent.common.quantities import parse_quantity
 from core.api.tables import Bound, LiveRow, Resource
 from core.kube.rows import Container, NodeRow, PodRow, Resources
-from core.support.quantities import parse_quantity
 
 _parse_cached = lru_cache(maxsize=4096)(parse_quantity)
 """Thousands of pods have the same few quantities."""

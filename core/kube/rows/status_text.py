@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from datetime import UTC, datetime
 from typing import NamedTuple
 
+from core.agent.common.periods import age_text
 from core.kube.rows import (
     Condition,
     ContainerStatus,
@@ -15,7 +16,6 @@ from core.kube.rows import (
     PodRow,
     Terminated,
 )
-from core.support.periods import age_text
 
 _FINISHED = ("Succeeded", "Failed")
 

@@ -7,8 +7,8 @@ from datetime import datetime
 from socket import AF_INET, AF_INET6, inet_pton
 from typing import Any
 
+from core.agent.common.periods import age_text
 from core.api.tables import Column, LiveRow, SortKey
-from core.support.periods import age_text
 
 NONE = "<none>"
 """The placeholder of kubectl for empty values."""

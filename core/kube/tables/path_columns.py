@@ -8,9 +8,9 @@ from dataclasses import replace
 from datetime import UTC, datetime
 from typing import Any
 
+from core.agent.common.quantities import parse_quantity
 from core.api.tables import Column, LiveRow, PathColumn, SortKey, TableShape
 from core.kube.tables.columns import AGE, NONE, age_column, joined, text
-from core.support.quantities import parse_quantity
 
 
 def cell_text(values: Sequence[Any]) -> str:

@@ -6,12 +6,12 @@ import re
 from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import Any
 
+from core.agent.common.periods import parse_duration
+from core.agent.common.quantities import parse_quantity
 from core.api.objects import Kind
 from core.api.tables import Column, Health, LiveRow, SortKey, TableShape
 from core.kube.client.decoding import ColumnDefinition
 from core.kube.tables.columns import AGE, NAME, NAMESPACE, NONE
-from core.support.periods import parse_duration
-from core.support.quantities import parse_quantity
 
 _NUMBERS = frozenset({"integer", "number"})
 _TIMED = re.compile(r"(duration|interval|timeout|period|ttl|seen)$", re.IGNORECASE)

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from core.agent.common.quantities import parse_quantity
 from core.api.tables import Health, LiveRow
 from core.kube.rows import ClaimRow, NamespaceRow
 from core.kube.tables.columns import AGE, LABELS, NAME, NAMESPACE, joined, text
-from core.support.quantities import parse_quantity
 
 _MODES = {"ReadWriteOnce": "RWO", "ReadOnlyMany": "ROX", "ReadWriteMany": "RWX", "ReadWriteOncePod": "RWOP"}
 _CLAIMS: dict[str, Health] = {"Bound": "good", "Pending": "busy", "Lost": "bad"}

@@ -5,6 +5,7 @@ from __future__ import annotations
 from datetime import UTC, datetime
 from typing import Any
 
+from core.agent.common.periods import age_text
 from core.api.tables import Column, Health, LiveRow
 from core.kube.rows import (
     CronJobRow,
@@ -15,7 +16,6 @@ from core.kube.rows import (
 )
 from core.kube.rows.status_text import is_true
 from core.kube.tables.columns import AGE, NAME, NAMESPACE, age_column, joined, label_list, number, ratio, text
-from core.support.periods import age_text
 
 Replicated = WorkloadRow | ReplicationControllerRow
 

@@ -6,10 +6,10 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
 
+from core.agent.common.quantities import parse_quantity
 from core.api.tables import Bound, Column, LiveRow, Resource
 from core.kube.rows import Container, ContainerStatus, Part, PodRow, PodSpec, reserved
 from core.kube.rows.status_text import restarts_text
-from core.support.quantities import parse_quantity
 
 _UNSET = "-"
 

@@ -8,6 +8,7 @@ from collections.abc import AsyncGenerator, Sequence
 from dataclasses import replace
 from typing import Any
 
+from core.agent.common.periods import age_text
 from core.api.live.derived import CONTAINERS
 from core.api.objects import ClusterRef, Kind
 from core.api.tables import Column, Health, LiveRow, TableChanged, TableQuery, TableShape
@@ -37,7 +38,6 @@ from core.kube.trees import containers
 from core.kube.trees.building import TreeBuilder
 from core.kube.trees.index import Index, IndexedObject
 from core.kube.trees.linked import SERVICE_ACCOUNT, Linked, LinkedRows
-from core.support.periods import age_text
 
 WORKLOADS = (DEPLOYMENT, STATEFUL_SET, DAEMON_SET, CRON_JOB, JOB, REPLICA_SET, REPLICATION_CONTROLLER, POD)
 """What a tree of a whole namespace begins with, unless something else in it owns the object."""

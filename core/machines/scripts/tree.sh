@@ -1,7 +1,7 @@
 # Reads, writes and compares directory trees
 # A line that calls one of these functions follows.
 # Beside a directory NAME are .NAME.incoming, a copy that is not verified yet, and .NAME.stamp, which identifies a copy.
-# .NAME.early is a copy that was begun while NAME was in use, and .NAME.list names the files that a call is about.
+# The agent makes copies in .NAME.early, and lists in .NAME.list what it has sent to another machine.
 beside() { printf '%s/.%s.%s' "${1%/*}" "${1##*/}" "$2"; }
 is_empty() { [ -z "$(find "$1/" -mindepth 1 -print -quit)" ]; }
 archive() { tar --numeric-owner --acls --xattrs --xattrs-include='*' --file - "$@"; }
@@ -66,12 +66,12 @@ stamp() {
 }
 
 # The copy and its stamp are on the disk before it has the directory's name.
-place() { set_aside "$1" && stamp "$@" && mv -T "$(beside "$1" incoming)" "$1" && sync "${1%/*}"; }
+place() { sync -f "$(beside "$1" incoming)" && set_aside "$1" && stamp "$@" && mv -T "$(beside "$1" incoming)" "$1" && sync "${1%/*}"; }
 
 # It loses its name first, so that a half deleted directory is never taken for a copy.
 remove() {
     discard "$1" && { [ ! -d "$1" ] || mv -T "$1" "$(beside "$1" incoming)"; } &&
-        rm -f "$(beside "$1" stamp)" "$(beside "$1" list)" && discard "$1" && drop_copies "$1"
+        rm -f "$(beside "$1" stamp)" && abandon "$1" && discard "$1" && drop_copies "$1"
 }
 
 # The copies for roll-backs, .NAME.copy-0 and .NAME.copy-1, and what is beside those.
@@ -79,43 +79,15 @@ drop_copies() { rm -rf "$(beside "$1" copy-)"[01] "${1%/*}/..${1##*/}.copy-"[01]
 
 estimate() { du --summarize --block-size=1 "$1/" 2>/dev/null | awk '{ size = $1 } END { print size == "" ? 0 : size }'; }
 
-# Copies the first directory to the second, beside it, with a stamp. The copies of directories that are gone go first.
-duplicate() {
+# Makes way for a copy of the directory: an older one in its place goes, and so do those of directories that are gone.
+clear_copy() {
     for copy in "${1%/*}"/.[!.]*.copy-[01]; do
         name=${copy##*/} name=${name#.}
         if [ -d "$copy" ] && [ ! -d "${1%/*}/${name%.copy-?}" ]; then remove "$copy" || return; fi
     done
-    incoming=$(beside "$2" incoming)
-    remove "$2" && cp --archive --reflink=auto --sparse=auto -T "$1/." "$incoming" && sync -f "$incoming" &&
-        stamp "$2" "$3" && mv -T "$incoming" "$2" && sync "${1%/*}"
+    remove "$2"
 }
 
 create() { mkdir -p -m 0700 "${1%/*}" && mkdir -p "$1" && chmod 0777 "$1" && stamp "$@"; }
 
-# The early copy. Lists have records that end with NUL; those of blocks are "NUMBER SIZE TIME PATH".
-list() { mkdir -p -m 0700 "${1%/*}" && cat >"$(beside "$1" list)"; }
-# Status 1 means that a file changed while it was read.
-pack_in_use() { pack "$1" --ignore-failed-read --warning=none || [ $? = 1 ]; }
-pack_listed() {
-    archive --create --format=posix --sparse --directory "$1" --no-recursion --null --files-from "$(beside "$1" list)"
-}
-overlay() {
-    mkdir -p -m 0700 "${1%/*}" && mkdir -p "$1" &&
-        archive --extract --same-owner --same-permissions --warning=no-timestamp --directory "$1" && sync -f "$1"
-}
-clock() { date +%s; }
-entries() { cd "$1" && find . ! -type s -printf '%y %m %U %G %s %T@ %i %Cs %p\0%l\0'; }
-file_sums() { cd "$1" && bash -o pipefail -c 'xargs -0 -r b2sum -z | cut -z -c 1-64 | tr "\0" "\n"'; }
-each_block() { bash -e -o pipefail -c "while IFS= read -r -d '' -u 3 record; do
-    number=\${record%% *} record=\${record#* }; size=\${record%% *} record=\${record#* }
-    time=\${record%% *} path=\${record#* }; $1; done"; }
-block='dd bs=4194304 count=1 iflag=fullblock status=none'
-block_sums() { cd "$1" && each_block "$block"' skip=$number if="$path" | b2sum | cut -c 1-64' 3<&0; }
-read_blocks() { cd "$1" && each_block "$block"' skip=$number conv=sync if="$path"' 3<"$(beside "$1" list)"; }
-write_blocks() {
-    cd "$1" && each_block "$block"' seek=$number conv=notrunc of="$path"
-        truncate -s $size "$path"; touch -d @$time "$path"' 3<"$(beside "$1" list)"
-}
-drop() { cd "$1" && xargs -0 -r rm -rf; }
-abandon() { rm -rf "$1" "$(beside "$1" list)"; }
-promote() { discard "$2" && rm -f "$(beside "$1" list)" && sync -f "$1" && mv -T "$1" "$(beside "$2" incoming)"; }
+abandon() { rm -rf "$(beside "$1" early)" "$(beside "$1" list)"; }

@@ -6,13 +6,13 @@ from collections.abc import Iterator
 from ipaddress import IPv4Network
 from urllib.parse import urlsplit
 
+from core.agent.common.quantities import memory_bytes, nano_processors
 from core.model.base import Path, dotted_path
 from core.model.contradiction import Contradiction
 from core.model.schema.container import Application, ClaimVolume, HostPathVolume
 from core.model.schema.docker_host import FIRST_ADDRESS, DockerStandaloneHost
 from core.model.schema.providers import ProviderModel
 from core.model.schema.strings import is_address, is_dns_name
-from core.support.quantities import memory_bytes, nano_processors
 from core.support.spelling import counted
 
 _MIN_NAME_LENGTH = 2

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
+from core.agent.common.probe import concrete_name
 from core.model.base import Path
 from core.model.contradiction import Contradiction, repeated
 from core.model.ports.connections import ApplicationHost
@@ -12,7 +13,6 @@ from core.model.ports.nginx import CLASS_ANNOTATION, port_flaws
 from core.model.schema.container_port import ApplicationPort
 from core.model.schema.declaration import Declaration
 from core.model.schema.scope import Protocol, Scope
-from core.support.visitor import concrete_name
 
 _ISSUERS = {"cert-manager.io/issuer", "cert-manager.io/cluster-issuer"}
 _TRUE_IN_GO = ("1", "t", "T", "true", "True", "TRUE")

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from core.agent.common.cron import parse_schedule
 from core.model.base import Path
 from core.model.contradiction import Contradiction, repeated
 from core.model.schema.container import COMMANDS, Application, Job
 from core.model.schema.declaration import Declaration
 from core.model.schema.env_values import ConnectionValue
 from core.model.schema.pod import KubernetesPod
-from core.support.cron import parse_schedule
 
 
 def job_contradictions(declaration: Declaration) -> Iterator[Contradiction]:

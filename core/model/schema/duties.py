@@ -9,6 +9,7 @@ from urllib.parse import urlsplit
 
 from pydantic import AfterValidator, Field, model_validator
 
+from core.agent.common.chat_formats import FORMATS, Format
 from core.model.base import Declared, invalid_value
 from core.model.schema.api_server import IssuerUrl
 from core.model.schema.container import ParameterValue
@@ -16,7 +17,6 @@ from core.model.schema.container_port import PortNumber
 from core.model.schema.scope import Protocol
 from core.model.schema.secret import ALLOWED, SecretReference
 from core.model.schema.strings import CRON, Address, AnyNetwork, Cron, DnsLabel, EnvName, FilePath, Line, MirrorUrl
-from core.support.chat_formats import FORMATS, Format
 
 LETS_ENCRYPT = "https://acme-v02.api.letsencrypt.org/directory"
 _BUCKET = "`s3://BUCKET/FOLDER`, with names of letters, digits, `.`, `_` and `-`"

@@ -9,8 +9,8 @@ from urllib.parse import urlsplit
 
 from pydantic import AfterValidator, Field
 
+from core.agent.common.cron import parse_schedule
 from core.model.base import invalid_value, invisible_character
-from core.support.cron import parse_schedule
 
 CRON = "cron's five fields in UTC, such as `0 3 * * *`"
 _LABEL = r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?"

@@ -10,6 +10,7 @@ from fastapi import APIRouter, Body, Path, Query
 from pydantic import BaseModel, Field
 
 from core.actions import ACTIONS, Action
+from core.agent.common.periods import parse_period
 from core.api.home.orders import Order
 from core.api.team.errors import InvalidRequest
 from core.api.team.tasks import Task
@@ -22,7 +23,6 @@ from core.server.routes.plans import ComponentAction
 from core.server.routes.requests import Member, Queue, Viewer
 from core.server.service import Service
 from core.support.errors import Refusal, Trouble
-from core.support.periods import parse_period
 
 router = APIRouter(tags=["actions"])
 

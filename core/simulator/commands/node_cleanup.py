@@ -43,6 +43,7 @@ _OF_DOCKER_NODES = (
 
 _OF_ALERTS = ("/etc/gondolier/alerts.json", "/var/lib/gondolier-alerts")
 _OF_JOBS = ("/etc/gondolier/jobs", "/usr/local/lib/gondolier-jobs")
+_AGENT = ("/usr/local/lib/gondolier/agent.pyz", "/run/gondolier-agent.pyz")
 _OF_RULES = (
     "/etc/gondolier/nftables", "/etc/systemd/system/gondolier-nftables.service",
     "/usr/local/sbin/gondolier-nftables", "/run/gondolier-nftables",
@@ -64,7 +65,8 @@ async def retire(call: Call, text: str) -> int:
     if is_node and machine.files.exists(_ADMIN) and machine.files.text(_ADMIN) == machine.files.text(_KUBECONFIG):
         machine.files.remove(_KUBECONFIG)
     of_node = (*_REMOVED_PATHS, *_MATCHED_PATHS) if is_node else ()
-    for path in (*_PROXIES, *_OF_ALERTS, *_OF_JOBS, *_OF_RULES, *of_node, *(_OF_DOCKER_NODES if has_docker else ())):
+    of_node += _OF_DOCKER_NODES if has_docker else ()
+    for path in (*_PROXIES, *_OF_ALERTS, *_OF_JOBS, *_AGENT, *_OF_RULES, *of_node):
         machine.files.remove(path)
     if has_docker and '"data-root"' not in machine.files.text(_DAEMON):
         machine.files.remove(_DAEMON)

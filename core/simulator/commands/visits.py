@@ -1,23 +1,10 @@
-"""The scripts that try the way of visitors, and the pod network."""
+"""The scripts that try the pod network, and list the firewall."""
 
 from __future__ import annotations
 
-import asyncio
-import json
-
-from core.simulator.machine.visiting import answer_of
 from core.simulator.network.routes import objects_of_cluster, pod_at
 from core.simulator.shell.calls import Call, read_lines
 from core.simulator.shell.scripts import script
-from core.support.visitor import Request
-
-
-@script(r"# Sends harmless requests, as a visitor would\.")
-async def visit(call: Call, text: str) -> int:
-    """Sends the requests of standard input along the machine's routes; simulated applications have no TLS."""
-    requests = [Request(*fields) for fields in json.loads(await call.stdin.read())]
-    call.out(json.dumps(await asyncio.gather(*(answer_of(call.machine, request) for request in requests))))
-    return 0
 
 
 @script(r"# Sends packets from pods\.")

@@ -14,7 +14,7 @@ from urllib.parse import urlsplit
 from core.simulator.addresses import SSH_PORT, host_of, socket_url
 from core.simulator.api_connection import api_server_behind
 from core.simulator.gateway.datagrams import Datagrams
-from core.simulator.gateway.rules import Publication, agent_sources, load_rules
+from core.simulator.gateway.rules import Publication, rules_of
 from core.simulator.gateway.watching import WatchedCollection, client_context
 from core.simulator.machine.program import Context, ProgramFailed, program
 
@@ -29,15 +29,15 @@ _GATEWAYS = "/api/v1/namespaces/kube-system/configmaps?fieldSelector=metadata.na
 _FIRST_LINE = "# Written by gondolier's gateway agent"
 
 
-@program("gateway.py")
+@program("agent-gateway", "gateway.py")
 class GatewayAgent:
     """Publishes a cluster's Services; while the API is unreachable the last configuration stays active."""
 
     def __init__(self, context: Context) -> None:
         self._context = context
         self._machine = context.machine
-        program = next(word for word in context.argv if word.endswith("gateway.py"))
-        self._rules = load_rules(agent_sources(self._machine.files, program) or {"__init__.py": self._file(program)})
+        context.require_agent()
+        self._rules = rules_of(self._machine.files, context.argv)
         self._settings = self._read_settings(context.argv[-1])
         self._changed = asyncio.Event()
         self._services = WatchedCollection("/api/v1/services", self._rules.service_of, self._changed.set)

@@ -1,4 +1,4 @@
-"""Loads the gateway agent's rules from its files on the machine, and uses only functions without side effects."""
+"""The rules of the gateway agent that a machine has; the simulator uses only its functions without side effects."""
 
 from __future__ import annotations
 
@@ -6,10 +6,13 @@ import hashlib
 import importlib
 import sys
 import tempfile
-from collections.abc import Iterable, Mapping
+from collections import ChainMap
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any, Protocol, cast
 
+from core.agent.gateway import decisions, objects, rendering, reports, settings
 from core.simulator.filesystem import Files, parent
 
 
@@ -54,12 +57,15 @@ class Rules(Protocol):
     def _row(self, publication: Publication) -> dict[str, Any]: ...
 
 
-def agent_sources(files: Files, program: str) -> dict[str, bytes]:
-    """The modules of the agent on a machine, by file name; empty for the single-file agent of earlier releases."""
-    package = f"{parent(program)}/gondolier_gateway"
-    if not files.is_directory(package):
-        return {}
-    return {name: files.read(f"{package}/{name}") or b"" for name in files.listing(package)}
+def rules_of(files: Files, argv: Sequence[str]) -> Rules:
+    """Today's rules; up to 0.5.0, a machine has other ones in `gateway.py`, or in a package beside that."""
+    program = next((word for word in argv if word.endswith("gateway.py")), "")
+    if not program:
+        modules = (decisions, objects, rendering, reports, settings)
+        return cast("Rules", SimpleNamespace(**ChainMap(*map(vars, modules))))
+    if not files.is_directory(package := f"{parent(program)}/gondolier_gateway"):
+        return load_rules({"__init__.py": files.read(program) or b""})
+    return load_rules({name: files.read(f"{package}/{name}") or b"" for name in files.listing(package)})
 
 
 def load_rules(sources: Mapping[str, bytes]) -> Rules:
@@ -73,7 +79,6 @@ def load_rules(sources: Mapping[str, bytes]) -> Rules:
         with tempfile.TemporaryDirectory() as folder:
             (Path(folder) / name).mkdir()
             for file, source in sources.items():
-                (Path(folder) / name / file).parent.mkdir(exist_ok=True)
                 (Path(folder) / name / file).write_bytes(source)
             _import_from(folder, name)
     return cast("Rules", sys.modules[name])

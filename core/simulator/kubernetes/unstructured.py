@@ -8,8 +8,8 @@ from datetime import UTC, datetime
 from functools import lru_cache
 from typing import Any
 
+from core.agent.common.quantities import parse_quantity
 from core.simulator.kubernetes.kinds import BY_RESOURCE
-from core.support.quantities import parse_quantity
 
 Object = dict[str, Any]
 Key = tuple[str, str]

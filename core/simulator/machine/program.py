@@ -1,8 +1,8 @@
 """Programs of units: their protocol, their context, and the registry by name.
 
 A program is found by the base name of the executable in ExecStart. For `python3 SCRIPT` and `sh SCRIPT`, it is the
-script's base name, for `ctr … run … IMAGE NAME` the container's name. All modules of `programs` are imported when
-machines need them, and register their programs with `@program(NAME)`.
+script's base name, for the agent `agent-SUBCOMMAND`, and for `ctr … run … IMAGE NAME` the container's name. All modules
+of `programs` are imported when machines need them, and register their programs with `@program(NAME)`.
 """
 
 from __future__ import annotations
@@ -76,6 +76,10 @@ class Context:
                 return self.argv[position + 1]
         return default
 
+    def require_agent(self) -> None:
+        """Raise `ProgramFailed` if the unit starts the agent's file, and the machine lacks it."""
+        self.require_files(*(word for word in self.argv if word.endswith((".pyz", ".py"))))
+
     def require_files(self, *paths: str) -> None:
         """Raise `ProgramFailed` if a file is missing, with the message that most programs have."""
         for path in paths:
@@ -107,6 +111,8 @@ def program_name(argv: Sequence[str]) -> str:
         return argv[-1]
     if name in ("python3", "sh"):
         scripts = [word for word in argv[1:] if not word.startswith("-")]
+        if scripts[1:] and scripts[0].endswith(".pyz"):
+            return f"agent-{scripts[1]}"
         return PurePosixPath(scripts[0]).name if scripts else name
     return name
 

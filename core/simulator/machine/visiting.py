@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 import time
 
+from core.agent.common.probe import REFUSED, SILENT, Answer, Request, concrete_name, read_answer
 from core.simulator.machine.machine import Machine
-from core.support.visitor import REFUSED, SILENT, Answer, Request, concrete_name, read_answer
 
 
 class _Page(bytearray):

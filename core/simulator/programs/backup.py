@@ -11,7 +11,6 @@ import base64
 import json
 import math
 import shutil
-import stat
 import tempfile
 import threading
 from collections import defaultdict
@@ -26,25 +25,28 @@ from urllib.parse import urlsplit
 
 import yaml
 
+from core.agent.backups.node import ETCDCTL, ROOTS, Node
+from core.agent.backups.parts import Counts, Part, SavedEtcd, SavedVolume
+from core.agent.backups.rehearsal import rehearse_newest
+from core.agent.backups.repository import Writer
+from core.agent.backups.restic import NO_REPOSITORY, Restic, ResticError
+from core.agent.backups.service import Outcome, Postponed, Service
+from core.agent.backups.settings import FOLDER, SETTINGS, Settings, decode_settings
+from core.agent.backups.sources import Found, Source, docker_volumes, host_paths
+from core.agent.common.kubernetes import Api
+from core.agent.rehearsals.jobs import Question, Survey
 from core.simulator import rehearsals
 from core.simulator.addresses import host_of, socket_url
 from core.simulator.errors import MachineError
 from core.simulator.filesystem import Entry, parent
-from core.simulator.gateway.rules import load_rules
 from core.simulator.gateway.watching import client_context
+from core.simulator.listings import listed_entry
 from core.simulator.machine.program import Context, program
 from core.support.scratch import scratch_directory
 
 T = TypeVar("T")
 
-_PROGRAMS = "/usr/local/lib/gondolier-backup/core/cluster/agent"
-_EXPORTS = b"""
-from .gondolier_acme.api import Api
-from .gondolier_backup import listing, node, parts, repository, restic, service, settings, sources
-from .gondolier_backup import rehearsal, rehearsal_survey
-"""
 _TICK = 0.25
-_TYPES = {"f": stat.S_IFREG, "d": stat.S_IFDIR, "l": stat.S_IFLNK}
 
 _turns: defaultdict[str, threading.Lock] = defaultdict(threading.Lock)
 """By repository. To restic, all simulated machines are one host, so it could not tell their locks apart."""
@@ -52,7 +54,7 @@ _turns: defaultdict[str, threading.Lock] = defaultdict(threading.Lock)
 Tree = list[tuple[str, Entry]]
 
 
-@program("core.cluster.agent.gondolier_backup.main")
+@program("agent-backups", "core.cluster.agent.gondolier_backup.main")
 class Backups:
     """Runs the service in a thread, because restic and its requests block."""
 
@@ -61,26 +63,21 @@ class Backups:
         self._task: asyncio.Task[None] | None = None
 
     async def start(self) -> None:
-        """Load the service from the machine and start it."""
         if self._context.argv[-1] == "clean-up":
             return
-        self._context.require_files(_PROGRAMS)
-        files = self._context.machine.files
-        paths = (path for path, entry in files.tree(_PROGRAMS) if entry.kind == "f")
-        sources = {path.removeprefix(f"{_PROGRAMS}/"): files.read(path) or b"" for path in paths}
-        code: Any = load_rules(sources | {"__init__.py": _EXPORTS})
-        self._context.require_files(code.settings.SETTINGS)
-        settings = code.settings.decode_settings(files.text(code.settings.SETTINGS))
-        self._task = self._context.machine.spawn(_run(code, settings, _Saver(self._context, code, settings)), "backups")
+        self._context.require_agent()
+        self._context.require_files(SETTINGS)
+        settings = decode_settings(self._context.machine.files.text(SETTINGS))
+        self._task = self._context.machine.spawn(_run(settings, _Saver(self._context, settings)), "backups")
 
     async def stop(self) -> None:
         if self._task is not None:
             self._task.cancel()
 
 
-async def _run(code: Any, settings: Any, saver: _Saver) -> None:
+async def _run(settings: Settings, saver: _Saver) -> None:
     try:
-        service = await asyncio.to_thread(code.service.Service, settings, saver)
+        service = await asyncio.to_thread(Service, settings, saver)
         while True:
             await asyncio.to_thread(service.tick)
             await asyncio.sleep(_TICK)
@@ -91,9 +88,9 @@ async def _run(code: Any, settings: Any, saver: _Saver) -> None:
 class _Saver:
     """Implements the service's `Machine`, for calls from its thread. Once it `is_stopped`, they change nothing."""
 
-    def __init__(self, context: Context, code: Any, settings: Any) -> None:
+    def __init__(self, context: Context, settings: Settings) -> None:
         self._context, self._machine, self._files = context, context.machine, context.machine.files
-        self._code, self._settings, self._loop = code, settings, asyncio.get_running_loop()
+        self._settings, self._loop = settings, asyncio.get_running_loop()
         self.is_stopped = False
 
     def now(self) -> float:
@@ -134,56 +131,56 @@ class _Saver:
             writer.forget(snapshots, prune=prune)
 
     def rehearse(self) -> Any:
-        def survey(question: Any) -> Any:
-            return self._call(lambda: rehearsals.survey(self._machine, self._code.rehearsal_survey, question))
+        def survey(question: Question) -> Survey:
+            return self._call(lambda: rehearsals.survey(self._machine, question))
 
         def run(job: Any, open_archive: Any) -> Any:
             with ExitStack() as stack:
                 archives = [stack.enter_context(open_archive(data)).read() for data in job.volumes]
             return self._call(lambda: rehearsals.results(self._machine, job, archives))
 
-        stage = SimpleNamespace(has_directory=self._files.is_directory, survey=survey, run=run, log=self.log)
+        stage: Any = SimpleNamespace(has_directory=self._files.is_directory, survey=survey, run=run, log=self.log)
         with self._writer() as writer:
-            return self._code.rehearsal.rehearse_newest(self._settings, writer.restic, stage)
+            return rehearse_newest(self._settings, writer.restic, stage)
 
     def save(self, time: int, is_disturbed: Callable[[], bool]) -> Any:
         with self._writer() as writer, scratch_directory(Path(tempfile.gettempdir())) as work:
             present = self._volumes(work / "claims.json")
-            outcome, part = self._code.service.Outcome(omitted=dict(present.omitted)), self._new_part(time, present)
+            outcome, part = Outcome(omitted=dict(present.omitted)), self._new_part(time, present)
             (copy := work / "part").mkdir()
             (copy / "part").touch()
             etcd = self._etcd(copy / "etcd.db", outcome)
             trees = self._call(lambda: {source: self._tree(source, outcome) for source in present.sources})
             if is_disturbed():
-                raise self._code.service.Postponed
+                raise Postponed
             volumes = [self._copy(*pair, copy / str(at)) for at, pair in enumerate(trees.items()) if pair[1]]
             others = sorted({*part.others} - {volume.key for volume in volumes})
             self._upload(writer, replace(part, volumes=tuple(volumes), etcd=etcd, others=tuple(others)), copy)
         outcome.volumes = [volume.name for volume in volumes]
         return outcome
 
-    def _new_part(self, time: int, present: Any) -> Any:
+    def _new_part(self, time: int, present: Found) -> Any:
         settings, keys = self._settings, (*present.declared, *(source.key for source in present.sources))
-        part = self._code.parts.Part("", settings.identity, settings.component, settings.machine, time, self.now())
+        part = Part("", settings.identity, settings.component, settings.machine, time, self.now())
         origin = self._machine.record.machine_id
         return replace(part, others=keys, origin=origin, machines=settings.machines, foreign=(*present.omitted,))
 
     def _volumes(self, memory: Path) -> Any:
-        code, settings = self._code, self._settings
+        settings = self._settings
         if settings.role == "docker-host":
-            present = code.sources.docker_volumes(settings, str(self._machine.ports.sockets.get("/run/docker.sock")))
+            present = docker_volumes(settings, str(self._machine.ports.sockets.get("/run/docker.sock")))
         else:
             present = self._node(memory).claims()
             present.sources = [replace(source, stamp=self._stamp(source.directory)) for source in present.sources]
-        present.sources += code.sources.host_paths(settings)
+        present.sources += host_paths(settings)
         return present
 
     def _node(self, memory: Path) -> Any:
         def directories() -> list[Path]:
-            paths = (Path(root, name) for root in self._code.node.ROOTS for name in self._files.listing(root))
+            paths = (Path(root, name) for root in ROOTS for name in self._files.listing(root))
             return [path for path in paths if not path.name.startswith(".") and ".before-" not in path.name]
 
-        node = self._code.node.Node(self._settings.machine, memory, self._api)
+        node: Any = Node(self._settings.machine, memory, self._api)
         node.directories = lambda: self._call(directories)
         return node
 
@@ -204,14 +201,14 @@ class _Saver:
         tls = client_context(*(base64.b64decode(fields[name]) for name in names))
         # From the machine's own address, so that the connection does not count as use of the world.
         place, source = urlsplit(socket_url(f"https://{server.address}:6443")).netloc, host_of(self._machine.address)
-        return self._code.Api(lambda: HTTPSConnection(place, timeout=10, source_address=(source, 0), context=tls))
+        return Api(lambda: HTTPSConnection(place, timeout=10, source_address=(source, 0), context=tls))
 
-    def _etcd(self, file: Path, outcome: Any) -> Any:
+    def _etcd(self, file: Path, outcome: Outcome) -> Any:
         if self._settings.role != "control-plane":
             return None
-        path = f"{self._code.settings.FOLDER}/etcd.db"
+        path = f"{FOLDER}/etcd.db"
         try:
-            self._execute(*self._code.node.ETCDCTL.split(), "snapshot", "save", path)
+            self._execute(*ETCDCTL.split(), "snapshot", "save", path)
             status = json.loads(self._execute("/usr/local/bin/etcdutl", "snapshot", "status", path, "-w", "json"))
             size = file.write_bytes(self._files.read(path) or b"")
         except OSError as error:
@@ -219,9 +216,9 @@ class _Saver:
             return None
         finally:
             self.remove(path)
-        return self._node(Path()).with_claims(self._code.parts.SavedEtcd(str(file), status["revision"], size))
+        return self._node(Path()).with_claims(SavedEtcd(str(file), status["revision"], size))
 
-    def _tree(self, source: Any, outcome: Any) -> Tree:
+    def _tree(self, source: Source, outcome: Outcome) -> Tree:
         """A volume's entries by their paths below it; none if it is missing, or waits for its data."""
         directory = source.directory
         names = self._files.listing(directory)
@@ -231,7 +228,7 @@ class _Saver:
             return []
         return [(path.removeprefix(directory).lstrip("/"), entry) for path, entry in self._files.tree(directory)]
 
-    def _copy(self, source: Any, tree: Tree, folder: Path) -> Any:
+    def _copy(self, source: Source, tree: Tree, folder: Path) -> Any:
         """Write a volume's files and its listing to a folder, and return its entry in a part."""
         data, listing = folder / "data", folder / "listing"
         for path, entry in tree:
@@ -239,22 +236,15 @@ class _Saver:
                 (data / path).mkdir(parents=True)
             elif entry.kind == "f":
                 (data / path).write_bytes(_content(path, entry))
-        entries = [self._listed(path, entry) for path, entry in tree]
+        entries = [listed_entry(path, entry) for path, entry in tree]
         listing.write_bytes(b"".join(entry.encode() for entry in entries))
         names = source.kind, source.name, source.directory, source.persistent_volume
         size = sum(entry.size for entry in entries)
-        return self._code.parts.SavedVolume(*names, str(data), size, str(listing), source.stamp)
+        return SavedVolume(*names, str(data), size, str(listing), source.stamp)
 
-    def _listed(self, path: str, entry: Entry) -> Any:
-        listing, size = self._code.listing, entry.size if entry.kind == "f" else 0
-        name, target = (listing.as_text(text.encode()) for text in (path, entry.target))
-        uid, gid = (int(owner) if owner.isdecimal() else 0 for owner in (entry.owner, entry.group))
-        mode, modified = _TYPES[entry.kind] | entry.mode, int(entry.modified * 10**9)
-        return listing.Entry(name, mode, uid, gid, size, modified, 0, 0, target=target)
-
-    def _upload(self, writer: Any, part: Any, copy: Path) -> None:
+    def _upload(self, writer: Writer, part: Part, copy: Path) -> None:
         sizes = [path.stat().st_size for path in copy.rglob("*") if path.is_file()]
-        counts = self._code.parts.Counts(len(sizes), sum(sizes))
+        counts = Counts(len(sizes), sum(sizes))
         self._require_running()
         if not counts.match(writer.write(part, counts, ["--force", str(copy)])):
             raise OSError("restic has not saved the files that were listed")
@@ -263,19 +253,19 @@ class _Saver:
     def _writer(self) -> Iterator[Any]:
         if (installed := shutil.which("restic")) is None:
             raise OSError("simulated machines write backups with the restic of this computer, and it has none")
-        restic = self._code.restic.Restic(self._settings.repository, installed)
-        writer = self._code.repository.Writer(self._settings, restic)
+        restic = Restic(self._settings.repository, installed)
+        writer: Any = Writer(self._settings, restic)
         writer.prepare = lambda: self._prepare(restic)
         with _turns[self._settings.repository.url]:
             self._require_running()
             yield writer
 
-    def _prepare(self, restic: Any) -> None:
+    def _prepare(self, restic: Restic) -> None:
         """It is this machine's turn, so every lock is stale; restic's own check would signal the process of each."""
         try:
             restic.run("unlock", "--remove-all")
-        except self._code.restic.ResticError as error:
-            if error.code != self._code.restic.NO_REPOSITORY:
+        except ResticError as error:
+            if error.code != NO_REPOSITORY:
                 raise
             restic.run("init")
 

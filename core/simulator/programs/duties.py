@@ -15,29 +15,29 @@ from http.client import HTTPSConnection
 from typing import Any, TypeVar
 from urllib.parse import urlsplit
 
+from core.agent.alerts import settings as alerting
+from core.agent.alerts.alerts import Alerts
+from core.agent.alerts.cluster import Cluster
+from core.agent.alerts.docker import DockerHost
+from core.agent.certificates.election import Election, Lease
+from core.agent.certificates.records import Record, Records, certificate_name
+from core.agent.certificates.renewal import Agent
+from core.agent.certificates.settings import Settings
+from core.agent.common.disk_space import Disk
+from core.agent.common.kubernetes import AnyApi, Api
+from core.agent.common.probe import Answer, Request
 from core.simulator.addresses import host_of, socket_url
 from core.simulator.errors import MachineError
-from core.simulator.gateway.rules import load_rules
 from core.simulator.gateway.watching import client_context
 from core.simulator.machine.machine import Machine
 from core.simulator.machine.program import Context, program
 from core.simulator.machine.visiting import answer_of
 from core.simulator.network.tls import LIFETIME, new_pair
-from core.support.disk_space import Disk
-from core.support.visitor import Answer, Request
 
 T = TypeVar("T")
 
-_ON_NODES, _ON_HOSTS = "/usr/local/lib/gondolier-acme", "/usr/local/lib/gondolier-alerts"
 _FOLDER, _HOST_SETTINGS = "/etc/kubernetes/acme", "/etc/gondolier/alerts.json"
 _KEYS = (f"{_FOLDER}/ca.crt", "/etc/kubernetes/pki/acme.crt", "/etc/kubernetes/pki/acme.key")
-_EXPORTS = b"""
-from .gondolier_acme.agent import Agent, Record, Settings, certificate_name
-from .gondolier_acme.api import AnyApi, Api, Election, Lease
-from .gondolier_alarms.alerts import Alerts, Settings as AlertSettings
-from .gondolier_alarms.cluster import Cluster
-from .gondolier_alarms.docker import DockerHost
-"""
 _TICK = 1.0
 
 
@@ -47,14 +47,14 @@ class _Ordering:
     Every name leads to the gateways, except those below `.invalid`, which never exist (RFC 6761).
     """
 
-    def __init__(self, package: Any, settings: Any) -> None:
-        self._package, self._settings = package, settings
-        self._records: object = {}
+    def __init__(self, settings: Settings) -> None:
+        self._settings = settings
+        self._records: Records = {}
 
-    def load(self) -> object:
+    def load(self) -> Records:
         return self._records
 
-    def save(self, records: object) -> None:
+    def save(self, records: Records) -> None:
         self._records = records
 
     def resolve(self, host: str) -> list[str]:
@@ -63,12 +63,12 @@ class _Ordering:
     def is_reached(self, host: str, gateway: str = "") -> bool:
         return not host.endswith(".invalid")
 
-    def run_lego(self, host: str, records: object) -> tuple[dict[str, object], str]:
+    def run_lego(self, host: str, records: Records) -> tuple[Records, str]:
         if not self.is_reached(host):
             return {}, "the simulated authority finds no such name"
         files = dict(zip(("host.crt", "host.key"), map(bytes.decode, new_pair(host)), strict=True))
-        record = self._package.Record(self._settings.account, files, now := time.time(), now + LIFETIME.total_seconds())
-        return {self._package.certificate_name(self._settings.directory, host): record}, ""
+        record = Record(self._settings.account, files, now := time.time(), now + LIFETIME.total_seconds())
+        return {certificate_name(self._settings.directory, host): record}, ""
 
 
 class _Watched:
@@ -120,7 +120,7 @@ class _Watched:
         return asyncio.run_coroutine_threadsafe(work, self._loop).result(timeout=10)
 
 
-class _Kubelet:
+class _Kubelet(Api):
     """The summary of a machine's kubelet."""
 
     def __init__(self, machine: Machine | None) -> None:
@@ -139,16 +139,16 @@ def _disk(machine: Machine, paths: tuple[str, ...]) -> Disk:
     return Disk(paths, size, 0 if machine.world.faults.active("disk-full", machine) else size * 9 // 10, 0, 0)
 
 
-@program("core.cluster.agent.duties", "gondolier_acme")
+@program("agent-duties", "core.cluster.agent.duties", "gondolier_acme")
 class Duties:
-    """Runs each duty in a thread, because their requests block. Earlier releases installed only `gondolier_acme`."""
+    """Runs each duty in a thread, because their requests block. The units of earlier releases have other names."""
 
     def __init__(self, context: Context) -> None:
         self._context, self._files = context, context.machine.files
         self._tasks: list[asyncio.Task[None]] = []
 
     async def start(self) -> None:
-        """Load the duties from the machine and start them."""
+        self._context.require_agent()
         duties = self._of_host() if "alerts" in self._context.unit else self._of_control_plane()
         self._tasks = [self._context.machine.spawn(_run(duty), "a duty") for duty in list(duties)]
 
@@ -158,41 +158,28 @@ class Duties:
 
     def _of_host(self) -> Iterator[Any]:
         self._context.require_files(_HOST_SETTINGS)
-        package = self._load(f"{_ON_HOSTS}/core/cluster/agent", _EXPORTS)
-        settings = package.AlertSettings(**json.loads(self._files.text(_HOST_SETTINGS)))
+        settings = alerting.Settings(**json.loads(self._files.text(_HOST_SETTINGS)))
         machine = _Watched(self._context, "/var/lib/gondolier-alerts/ledger.json")
         engine = str(self._context.machine.ports.sockets.get("/run/docker.sock"))
-        yield package.Alerts(settings, machine, package.DockerHost(settings, machine, engine), machine.log)
+        yield Alerts(settings, machine, DockerHost(settings, machine, engine), machine.log)
 
     def _of_control_plane(self) -> Iterator[Any]:
         self._context.require_files(*_KEYS)
-        if self._context.argv[-1] == "gondolier_acme":
-            package = self._load(
-                f"{_ON_NODES}/gondolier_acme", b"from .agent import Agent, Api, Record, Settings, certificate_name"
-            )
-        else:
-            package = self._load(f"{_ON_NODES}/core/cluster/agent", _EXPORTS)
         machine, account = _Watched(self._context, "/var/lib/private/gondolier-acme/ledger.json"), ""
         if text := self._files.text(f"{_FOLDER}/settings.json"):
-            settings = package.Settings(**json.loads(text))
+            settings = Settings(**json.loads(text))
             account = settings.account
-            api = package.Api(self._connector(settings.server))
-            yield package.Agent(settings, api, _Ordering(package, settings), machine.log)
+            api = Api(self._connector(settings.server))
+            yield Agent(settings, api, _Ordering(settings), machine.log)
         if text := self._files.text(f"{_FOLDER}/alerts.json"):
-            yield from self._alerting(package, package.AlertSettings(**json.loads(text)), machine, account)
+            yield from self._alerting(alerting.Settings(**json.loads(text)), machine, account)
 
-    def _alerting(self, package: Any, settings: Any, machine: _Watched, account: str) -> Iterator[Any]:
+    def _alerting(self, settings: alerting.Settings, machine: _Watched, account: str) -> Iterator[Any]:
         addresses, world = {settings.node: "", **settings.control_planes}.values(), self._context.world
-        api = package.AnyApi([package.Api(self._connector(f"https://{address}:6443")) for address in addresses])
-        yield (election := package.Election(package.Lease(api, settings.node)))
-        site = package.Cluster(settings, machine, election, lambda at: _Kubelet(world.machine_at(at)), account)
-        yield package.Alerts(settings, machine, site, machine.log)
-
-    def _load(self, folder: str, exports: bytes) -> Any:
-        self._context.require_files(folder)
-        paths = (path for path, entry in self._files.tree(folder) if entry.kind == "f")
-        sources = {path.removeprefix(f"{folder}/"): self._files.read(path) or b"" for path in paths}
-        return load_rules(sources | {"__init__.py": exports})
+        api = AnyApi([Api(self._connector(f"https://{address}:6443")) for address in addresses])
+        yield (election := Election(Lease(api, settings.node)))
+        site = Cluster(settings, machine, election, lambda at: _Kubelet(world.machine_at(at)), account)
+        yield Alerts(settings, machine, site, machine.log)
 
     def _connector(self, url: str) -> Callable[[], HTTPSConnection]:
         tls = client_context(*(self._files.read(path) or b"" for path in _KEYS))

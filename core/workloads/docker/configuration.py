@@ -11,6 +11,7 @@ from typing import Any
 
 import msgspec
 
+from core.agent.common.quantities import memory_bytes, nano_processors
 from core.model.schema.container import (
     Application,
     ApplicationPort,
@@ -25,7 +26,6 @@ from core.model.schema.container_settings import DEFAULT_MODE, file_owners
 from core.model.schema.scope import Protocol, Scope
 from core.store.vault import MarkedSecret
 from core.support.errors import Refusal
-from core.support.quantities import memory_bytes, nano_processors
 from core.workloads.docker import labels
 from core.workloads.variable_expansion import expand_non_secret, expand_variables, referenced_variables
 from core.workloads.variables import Value, is_file

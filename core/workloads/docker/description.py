@@ -6,8 +6,8 @@ import shlex
 from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
+from core.agent.common.quantities import cpu_text, memory_text
 from core.kube.describe.formatting import Field, as_text, fields, section
-from core.support.quantities import cpu_text, memory_text
 from core.support.redact.known import KnownSecrets
 from core.support.redact.objects import hide_arguments, hide_secrets
 from core.support.redact.texts import HIDDEN

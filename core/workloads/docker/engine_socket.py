@@ -3,20 +3,18 @@
 from __future__ import annotations
 
 import asyncio
-import shlex
 from contextlib import aclosing
 from pathlib import Path
 from weakref import WeakKeyDictionary
 
+from core.machines.agent import agent_command
 from core.machines.ssh.connection import Connection
 from core.support.errors import Refusal, Trouble, Unreachable
 
 SOCKET = "/var/run/docker.sock"
 
 _RELAYED = "/run/gondolier-docker-"
-"""Path prefix of the sockets that `agent/relay.py` creates."""
-
-_RELAY = (Path(__file__).parent / "agent/relay.py").read_text(encoding="utf-8")
+"""Path prefix of the sockets that the agent's relay creates."""
 
 
 async def engine_socket(connection: Connection) -> Path:
@@ -48,9 +46,8 @@ class _Relay:
 
 async def _run(connection: Connection, path: asyncio.Future[str]) -> None:
     """Run the command until the connection ends, and set `path` to its socket, or to the error."""
-    command = f"# Opens the Docker engine's socket to this login.\nexec python3 -I -c {shlex.quote(_RELAY)} {SOCKET}"
     try:
-        async with aclosing(connection.stream(command)) as lines:
+        async with aclosing(connection.stream(await agent_command(connection, "relay", SOCKET))) as lines:
             async for line in lines:
                 # Python may print warnings about the machine's packages first.
                 if line.startswith(_RELAYED) and not path.done():

@@ -9,7 +9,7 @@ from core.machines.ssh.connection import Connection
 from core.machines.ssh.errors import last_lines
 from core.workloads.docker.engine import Container
 
-_SCRIPT = (Path(__file__).parent / "agent/handover.sh").read_text(encoding="utf-8")
+_SCRIPT = (Path(__file__).parent / "handover.sh").read_text(encoding="utf-8")
 
 
 async def hand_over(connection: Connection, own: Container, second: Container, process: int) -> str:

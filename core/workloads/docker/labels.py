@@ -16,10 +16,10 @@ IMAGE = "gondolier.io/image"
 """The image as the document names it, if the container has it by its digest."""
 
 LIVENESS = "gondolier.io/liveness"
-"""The declared liveness probe, for `agent/liveness.py`."""
+"""The declared liveness probe, for `core/agent/liveness.py`."""
 
 JOB = "gondolier.io/job"
-"""APPLICATION.JOB on the container of a run, which has no label `APPLICATION`; see `agent/jobs.py`."""
+"""APPLICATION.JOB on the container of a run, which has no label `APPLICATION`; see `core/agent/jobs.py`."""
 
 ALLOCATED = "gondolier.io/allocated"
 """The host ports allocated to a container, such as `8080:80/tcp`, separated by commas."""

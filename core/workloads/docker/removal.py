@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 
 from core.engine.step import Report
+from core.machines import agent
 from core.machines.facts import gather, gather_host
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.errors import last_lines
@@ -18,7 +19,7 @@ from core.workloads.docker import labels
 from core.workloads.docker.engine import Engine, open_engine
 from core.workloads.docker.network import is_unlabelled
 
-_UNIT, _RELAY = "docker.service", "python3"
+_UNIT = "docker.service"
 
 
 async def remove_containers(connection: Connection, environment: str, report: Report) -> None:
@@ -45,14 +46,14 @@ async def _wake_engine(connection: Connection) -> bool:
 
     A stopped engine is started if it has containers, which would otherwise come back when it next starts.
     """
-    wanted = DesiredState(packages=(_RELAY,), units=(Unit(_UNIT),))
+    wanted = DesiredState(packages=(agent.PACKAGE,), units=(Unit(_UNIT),))
     facts, host = await asyncio.gather(gather(connection, wanted), gather_host(connection))
     unit = facts.units[_UNIT]
     if unit.load == "not-found":
         return False
     if not host.hosts:
         # A deployment that failed early may not have installed the relay.
-        return unit.active == "active" and (connection.access.user == "root" or _RELAY in facts.packages)
+        return unit.active == "active" and (connection.access.user == "root" or agent.PACKAGE in facts.packages)
     started = await connection.run(start_command(_UNIT), check=False, timeout=120)
     if started.status:
         what = f"its containers cannot be removed, because Docker does not start: {last_lines(started.stderr, 2)}"

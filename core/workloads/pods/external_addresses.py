@@ -9,6 +9,7 @@ from itertools import product
 
 import msgspec
 
+from core.agent.common.probe import concrete_name
 from core.engine.step import Change, Report
 from core.kube.client import paths
 from core.kube.client.errors import Forbidden
@@ -19,7 +20,6 @@ from core.model.schema.container import ApplicationPort
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.scope import Scope
 from core.support.decodable import decodable
-from core.support.visitor import concrete_name
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ingress.manifests import ingress_name
 from core.workloads.pods.publishing import Key, PublishingRow, live_publishing_objects

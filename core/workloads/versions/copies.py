@@ -1,4 +1,4 @@
-"""Copies of volumes on their own disks, made while nothing writes to them, and given back without needing room.
+"""Copies of volumes on their own disks, completed while nothing writes to them, and given back without needing room.
 
 A volume NAME has two places for them, `.NAME.copy-0` and `.NAME.copy-1`: one for the copy that a roll-back may take,
 and one for that of a version on trial. A copy's stamp tells it from an older one in the same place.
@@ -46,8 +46,11 @@ class Disks(Protocol):
     async def shortage(self, volumes: Sequence[Volume], freed: Sequence[int]) -> str:
         """Why there is no room for copies, once those in the `freed` places are deleted; "" if there is."""
 
+    async def begin(self, volumes: Sequence[Volume], place: int) -> None:
+        """Begin a copy while the volumes are in use, in place of an older one."""
+
     async def write(self, volumes: Sequence[Volume], copy: Copy) -> None:
-        """Make the copy, in place of an older one."""
+        """Complete the copy with what has changed since."""
 
     async def has(self, volume: Volume, copy: Copy) -> bool:
         """Whether the copy is beside the volume; it does not follow a volume that moves."""

@@ -52,8 +52,18 @@ class Data:
             report(f"the copy of {moment(kept.time)} was deleted to make room")
         return volumes
 
+    async def begin_copy(self, volumes: Sequence[Volume]) -> None:
+        """Copy volumes that are in use, so that their applications stop only for what changes meanwhile."""
+        try:
+            await self.disks.begin(volumes, self._free_place())
+        except Transient:
+            raise
+        except Trouble:
+            await self.disks.delete(volumes, self._free_place())
+            raise
+
     async def copy(self, volumes: Sequence[Volume], images: Mapping[str, str], report: Report) -> Copy:
-        """Copy volumes to which nothing writes; the version with these `images` has written them."""
+        """Complete that copy while nothing writes; the version with these `images` has written them."""
         copy = Copy(dict(images), tuple(volume.name for volume in volumes), self._free_place(), time.time())
         try:
             await self.disks.write(volumes, copy)

@@ -212,8 +212,9 @@ class Replacement:
         self.record.set_trial(replace(trial, copy=None))
         if old is None or not volumes:
             return
-        await self.instances.stop(report)
         try:
+            await self.data.begin_copy(volumes)
+            await self.instances.stop(report)
             self.record.set_trial(replace(trial, copy=await self.data.copy(volumes, old.images, report)))
         except Transient:
             raise

@@ -8,11 +8,12 @@ from pathlib import Path
 
 import pytest
 
+from core.agent.common.probe import SILENT, Answer, Request
 from core.api.home.foreground import Outcome
 from core.api.home.prompts import known_passphrase
 from core.environment.costs import awaiting, lookout
 from core.kube.client import paths
-from core.support.visitor import SILENT, Answer, Request, ask_all
+from core.support.http.probing import ask_all
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, Part, application, document, host, pod, port
 from tests.simulator.lab import PATIENCE, opened

@@ -12,10 +12,10 @@ from pathlib import Path
 
 import pytest
 
+from core.agent.volumes.freezing import group_by_ties
 from core.cli.environments.plan_lines import plan_lines
 from core.environment.backups.contents import choose_contents
 from core.environment.backups.volumes.consumers import consumers_of
-from core.environment.backups.volumes.freezing import group_by_consumers
 from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
 from core.kube.operations.availability import is_serving
@@ -231,7 +231,7 @@ async def test_the_volumes_of_the_instances_are_read_at_one_moment(lab: Applicat
     async with observed(lab) as context:
         chosen = await choose_contents(context, "", lambda text, level="info": None, with_volumes=True)
         volumes = [data.volume for data in chosen.saved]
-        groups = group_by_consumers(await consumers_of(context, volumes, with_sets=True))
+        groups = group_by_ties(await consumers_of(context, volumes, with_sets=True))
     assert {"default/db-1", "default/db-2"} in [{volume.name for volume in group} for group in groups]
     home = Home(lab.home)
     home.environ["GONDOLIER_PASSPHRASE"] = "a long passphrase"

@@ -13,9 +13,9 @@ from typing import Any
 import pytest
 import yaml
 
+from core.agent.certificates.records import Record, certificate_name, secret_patch, secret_value
+from core.agent.certificates.settings import RECORDS, SECRETS
 from core.api.home.maintenance import Retention
-from core.cluster.agent.gondolier_acme.records import Record, certificate_name, secret_patch, secret_value
-from core.cluster.agent.gondolier_acme.settings import RECORDS, SECRETS
 from core.kube.client.api import Cluster
 from core.simulator.machine.machine import Machine
 from core.simulator.world import World

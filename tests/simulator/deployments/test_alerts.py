@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from core.cluster.agent.gondolier_alarms.settings import FOLDER, RUN_MARK, TARGETS
+from core.agent.alerts.settings import FOLDER, RUN_MARK, TARGETS
 from core.environment.alerts import marks
 from core.simulator.machine.machine import Machine
 from core.simulator.programs import duties

@@ -5,7 +5,8 @@ from __future__ import annotations
 import asyncio
 from typing import Any
 
-from core.environment.docker_hosts.engine import AGENT_PACKAGES, liveness_state
+from core.environment.docker_hosts.engine import liveness_state
+from core.machines.agent import PACKAGE, agent_state
 from core.simulator.docker.records import Container
 from tests.simulator.docker.box import Box, box
 
@@ -21,9 +22,9 @@ async def deployed(box: Box, *probes: dict[str, Any]) -> list[Container]:
         for probe in probes
     ]
     site = box.site(*applications)
-    await box.machine.packages.install(*AGENT_PACKAGES)
+    await box.machine.packages.install(PACKAGE)
     connection = await site.connect()
-    await connection.put(*liveness_state().files)
+    await connection.put(*agent_state().files, *liveness_state().files)
     await connection.run("systemctl enable --now gondolier-liveness.service")
     await box.deploy(site)
     return list(box.engine.containers.values())

@@ -2,13 +2,8 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
-from core.cluster.daemons.gateway import agent_files
 from core.simulator.gateway.haproxy import parse_configuration
-from core.simulator.gateway.rules import load_rules
-
-AGENT = {Path(file.path).name: file.content for file in agent_files()}
+from core.simulator.gateway.rules import rules_of
 
 
 def service(name: str, port: int) -> dict[str, object]:
@@ -29,7 +24,7 @@ def slice_of(name: str, *addresses: str) -> dict[str, object]:
 
 
 def test_haproxy_serves_what_the_agent_publishes() -> None:
-    rules = load_rules(AGENT)
+    rules = rules_of(None, ["agent.pyz", "gateway"])
     settings = rules.Settings(server="https://x", ca="", cert="", key="", node="gateway-1")
     services = [rules.service_of(service("web", 8080)), rules.service_of(service("db", 5432))]
     slices = [rules.slice_of(slice_of("web", "192.168.0.1", "192.168.0.2"))]
@@ -44,8 +39,3 @@ def test_haproxy_serves_what_the_agent_publishes() -> None:
         8080: (("192.168.0.1", 80), ("192.168.0.2", 80)),
     }
     assert parse_configuration(rules.render_haproxy([], settings)) == {}
-
-
-def test_the_same_file_is_loaded_once() -> None:
-    assert load_rules(AGENT) is load_rules(AGENT)
-    assert load_rules(AGENT | {"decisions.py": AGENT["decisions.py"] + b"\n"}) is not load_rules(AGENT)

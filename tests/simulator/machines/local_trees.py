@@ -9,8 +9,11 @@ from pathlib import Path
 
 import pytest
 
+from core.machines import agent
+from core.machines.copying import Transfer
 from core.machines.ssh.login_shell import Chunks, prepend_script
 from core.support.programs import Completed
+from tests.agent import agent_in
 
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can keep the owners of files")
 
@@ -44,9 +47,19 @@ class LocalShell:
 HERE = LocalShell()
 
 
+async def copy_tree(source, directory, target, target_directory, stamp):
+    return await Transfer(source, directory, target, target_directory).finish(stamp)
+
+
 @pytest.fixture
-def source(tmp_path: Path) -> Path:
-    """A tree with what a simulated machine can hold."""
+def source(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """A tree with what a simulated machine can hold. This computer's shell has the agent beside it."""
+    file, on_machines = agent_in(tmp_path)[-1], agent._location
+
+    async def location(connection, may_install):
+        return file if connection.name == HERE.name else await on_machines(connection, may_install)
+
+    monkeypatch.setattr(agent, "_location", location)
     root = tmp_path / "source"
     (root / "base dir/empty").mkdir(parents=True)
     (root / "base dir/täble\n1").write_bytes(b"rows" * 300_000)

@@ -7,15 +7,14 @@ import random
 import shutil
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any
 
 import pytest
 
+from core.agent.volumes.transfer import PIECE as BLOCK
+from core.machines.copying import Transfer, early_directory
 from core.machines.directory_trees import Tree, find_trees, tree_digest
-from core.machines.early_copy import EarlyCopy, early_directory
 from core.machines.ssh.connection import Connection
-from core.machines.tree_listing import BLOCK, Entry, difference
-from tests.simulator.machines.local_trees import HERE, needs_root, source
+from tests.simulator.machines.local_trees import HERE, LocalShell, needs_root, source
 
 __all__ = ["source"]
 
@@ -56,21 +55,6 @@ CHANGES: dict[str, Callable[[Path], object]] = {
 }
 
 
-class Moved:
-    """This computer as the target of a move, on which the directory has the same path."""
-
-    name = "there"
-
-    def __init__(self, parent: Path, other: Path) -> None:
-        self._paths = str(parent), str(other)
-
-    def feed(self, command: str, *rest: Any, **options: Any) -> object:
-        return HERE.feed(command.replace(*self._paths), *rest, **options)
-
-    def receive(self, command: str) -> object:
-        return HERE.receive(command.replace(*self._paths))
-
-
 @pytest.fixture
 def tree(source: Path) -> Path:
     (source / "large\n -file").write_bytes(random.Random(1).randbytes(2 * BLOCK + 100))
@@ -78,32 +62,38 @@ def tree(source: Path) -> Path:
 
 
 @pytest.mark.parametrize("change", CHANGES)
-async def test_the_real_script_catches_up(tree: Path, tmp_path: Path, change: str) -> None:
-    there = Moved(tmp_path, tmp_path / "there")
-    copy = await EarlyCopy.begin(HERE, there, str(tree))
+async def test_the_real_agent_catches_up(tree: Path, tmp_path: Path, change: str) -> None:
+    target = str(tmp_path / "there" / tree.name)
+    await (copy := Transfer(HERE, str(tree), HERE, target)).begin()
     CHANGES[change](tree)
     assert await copy.finish("7 uid") == ""
-    target = str(tmp_path / "there" / tree.name)
     assert await tree_digest(HERE, target) == await tree_digest(HERE, str(tree))
     assert await find_trees(HERE, [target, early_directory(target)]) == {target: Tree(False, 0o700, "7 uid")}
 
 
 async def test_the_simulator_agrees_as_target_and_as_source(tree: Path, link: Connection) -> None:
     expected = await tree_digest(HERE, str(tree))
-    copy = await EarlyCopy.begin(HERE, link, str(tree))
+    await (copy := Transfer(HERE, str(tree), link, str(tree))).begin()
     for change in ("a block", "longer", "kinds"):
         CHANGES[change](tree)
     await copy.finish("1")
     assert expected != (expected := await tree_digest(HERE, str(tree))) == await tree_digest(link, str(tree))
     shutil.rmtree(tree)
-    await (await EarlyCopy.begin(link, HERE, str(tree))).finish("2")
+    await (copy := Transfer(link, str(tree), HERE, str(tree))).begin()
+    await copy.finish("2")
     assert await tree_digest(HERE, str(tree)) == expected
 
 
-def test_only_the_blocks_that_differ_are_sent() -> None:
-    def file(*sums: str) -> Entry:
-        return Entry(b"f", (b"600", b"0", b"0"), len(sums) * BLOCK, b"1", b"", sums)
+async def test_only_the_pieces_that_differ_are_sent_again(tree: Path, tmp_path: Path) -> None:
+    sizes = []
 
-    copy = {b"./same": file("a"), b"./table": file("a", "b", "c"), b"./gone": file("a")}
-    changes = difference({b"./same": file("a"), b"./table": file("a", "x", "c"), b"./new": file("a")}, copy, since=1)
-    assert (changes.drop, changes.whole, changes.blocks) == ([b"./gone"], [b"./new"], [(b"./table", 1)])
+    class Counting(LocalShell):
+        async def receive(self, command):
+            async for chunk in super().receive(command):
+                sizes.append(len(chunk))
+                yield chunk
+
+    await (copy := Transfer(Counting(), str(tree), HERE, str(tmp_path / "there/data"))).begin()
+    CHANGES["a block"](tree)
+    await copy.finish("1")
+    assert sizes[0] > 2 * BLOCK and BLOCK < sizes[1] < BLOCK + 10_000

@@ -19,7 +19,7 @@ from core.cluster.wireguard import mesh
 from core.environment.access.cleanup import _REMOVE_BACKUPS
 from core.environment.access.cleanup import _SCRIPT as RETIRE
 from core.environment.docker_hosts import engine as docker_host
-from core.environment.visits import asking, firewall, pod_network
+from core.environment.visits import firewall, pod_network
 from core.machines import host_paths, kernel, vitals
 from core.machines.images import cri
 from core.machines.scripts import script
@@ -80,7 +80,6 @@ COMMANDS = {
     "own API server": (steps._OWN_READYZ.removeprefix("/usr/local/bin/"), ""),
     "last words": ("journalctl -u etcd.service -n 10 --no-pager -o cat", ""),
     "renew a lease": ("touch -c /run/gondolier-hold", ""),
-    "requests": (asking._command(), "[]"),
     "packets": (pod_network._SCRIPT.read_text(), "1 question\n"),
     "firewall": (firewall._COMMAND, ""),
     "WireGuard's key": (f"{WIREGUARD} key", ""),
@@ -155,6 +154,7 @@ def test_the_list_of_commands_is_complete() -> None:
         "workloads/docker/handover.py": 2,
         "workloads/docker/removal.py": 1,
         "machines/directory_trees.py": 1,
+        "machines/copying.py": 1,
         "machines/facts.py": 1,
         "machines/gauges.py": 2,
         "machines/host_paths.py": 1,

@@ -7,11 +7,11 @@ from tempfile import TemporaryDirectory
 
 import pytest
 
-from core.machines.directory_trees import copy_tree, tree_digest
+from core.machines.directory_trees import tree_digest
 from core.machines.ssh.connection import Connection
 from core.machines.subdirectories import Content, Subdirectory, fill, nest, survey
 from core.support.errors import Trouble
-from tests.simulator.machines.local_trees import HERE, needs_root, source
+from tests.simulator.machines.local_trees import HERE, copy_tree, needs_root, source
 
 __all__ = ["source"]
 

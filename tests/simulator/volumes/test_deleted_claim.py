@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import asyncio
-from typing import Any
 
 import pytest
 
 from core.cluster.volumes.local import VOLUMES, local_volumes
 from core.kube.client import paths
 from core.kube.client.api import Cluster
-from core.machines.early_copy import EarlyCopy
+from core.machines.copying import Transfer
 from tests.simulator.applications.documents import CLUSTER, document
 from tests.simulator.lab import Lab
 from tests.simulator.volumes.container_shell import observed, run_in_pod
@@ -36,22 +35,21 @@ async def _start_pod_with_two_claims(api: Cluster) -> None:
 
 
 async def test_the_other_volumes_move_and_nothing_is_left(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
-    begin = EarlyCopy.begin
+    begin = Transfer.begin
     async with observed(lab) as context:
         await _start_pod_with_two_claims(api := await context.api("alpha")())
         deleted, kept = await local_volumes(api)
         await context.run_on(kept.node, f"echo kept > {kept.directory}/f")
 
-        async def copy_and_delete(*arguments: Any) -> EarlyCopy:
-            copy = await begin(*arguments)
-            if arguments[-1] == deleted.directory:
+        async def copy_and_delete(transfer: Transfer) -> None:
+            await begin(transfer)
+            if transfer.directory == deleted.directory:
                 await api.delete(paths.item("apps/v1", "deployments", "default", "db"))
                 await api.delete(paths.item("v1", "persistentvolumeclaims", *deleted.claim.split("/")))
                 while await api.get(f"{VOLUMES}/{deleted.name}"):
                     await asyncio.sleep(0.1)
-            return copy
 
-        monkeypatch.setattr(EarlyCopy, "begin", copy_and_delete)
+        monkeypatch.setattr(Transfer, "begin", copy_and_delete)
         assert (await lab.act(f"alpha/{kept.node}", "remove-node")).good, lab.report.texts
         assert any(f"{deleted.title} was deleted during its move" in text for text in lab.report.texts)
         (moved,) = await local_volumes(api)

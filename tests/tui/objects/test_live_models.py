@@ -5,12 +5,12 @@ from __future__ import annotations
 import pytest
 
 from core.actions import Parameter
+from core.agent.common.quantities import cpu_text, memory_text
 from core.api.objects import ClusterRef, Kind
 from core.api.status import InstanceStatus
 from core.api.tables import LiveRow, TableQuery
 from core.api.views import Usage, UsagePoint
 from core.kube.rows import AnyRow, Metadata
-from core.support.quantities import cpu_text, memory_text
 from tests.tui.fakes.data import ALPHA, NOON, lab
 from tests.tui.fakes.live_data import KINDS, deployment, live_row, node, pod
 from tui.dialogs.form import Field, confirmation_field, field_of, values

@@ -8,13 +8,15 @@ import math
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 
-from core.cluster.agent.gondolier_acme import api
-from core.cluster.agent.gondolier_acme.settings import LEASE
-from core.cluster.agent.gondolier_alarms.alerts import Alerts
-from core.cluster.agent.gondolier_alarms.cluster import MANAGED_BY, MANAGER, Cluster
-from core.cluster.agent.gondolier_alarms.settings import CONFIG_MAP, JSON, Settings, Targets
-from core.support.disk_space import Disk
-from core.support.visitor import Answer, Request
+from core.agent.alerts.alerts import Alerts
+from core.agent.alerts.cluster import MANAGED_BY, MANAGER, Cluster
+from core.agent.alerts.settings import CONFIG_MAP, Settings, Targets
+from core.agent.certificates import election
+from core.agent.certificates.settings import LEASE
+from core.agent.common import kubernetes as api
+from core.agent.common.disk_space import Disk
+from core.agent.common.probe import Answer, Request
+from core.agent.common.records import JSON
 
 GIB = 2**30
 NODES, DEPLOYMENTS = "/api/v1/nodes", "/apis/apps/v1/deployments"
@@ -100,7 +102,7 @@ class Plane:
         world, planes = self.world, {name: name for name in self.world.planes}
         settings = Settings("site", "alpha", self.name, "https://hook.test", None, "https://beat.test", planes)
         servers = api.AnyApi([_Server(world, name) for name in {self.name: "", **planes}])
-        self.election = api.Election(api.Lease(servers, self.name))
+        self.election = election.Election(election.Lease(servers, self.name))
         site = Cluster(settings, self, self.election, lambda address: _Server(world, address), "account")
         self.alerts = Alerts(settings, self, site, self.log.append)
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import subprocess
-import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -13,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from core.cluster.agent import gateway
+from tests.agent import agent_in
 from tests.unit.agent.certificates import Authority
 from tests.unit.agent.fake_api import FakeApi
 from tests.unit.agent.objects import OPEN_PORTS
@@ -64,9 +63,7 @@ class Agent:
         path = self.place / "gateway.json"
         path.write_text(json.dumps(self.settings))
         with (self.place / "log").open("ab") as log:
-            self.process = subprocess.Popen(
-                [sys.executable, "-E", "-S", gateway.__file__, str(path)], stdout=log, stderr=log
-            )
+            self.process = subprocess.Popen([*agent_in(self.place), "gateway", str(path)], stdout=log, stderr=log)
 
     def stop(self) -> int:
         """End it as systemd does; the answer is its exit status."""

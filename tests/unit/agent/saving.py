@@ -13,11 +13,11 @@ from typing import Any
 
 import pytest
 
-from core.cluster.agent.gondolier_backup.machine import ThisMachine
-from core.cluster.agent.gondolier_backup.parts import backup_at, backup_times
-from core.cluster.agent.gondolier_backup.restic import Restic
-from core.cluster.agent.gondolier_backup.settings import FOLDER, Repository, Settings
-from core.cluster.agent.gondolier_backup.sources import Found, Source
+from core.agent.backups.machine import ThisMachine
+from core.agent.backups.parts import backup_at, backup_times
+from core.agent.backups.restic import Restic
+from core.agent.backups.settings import FOLDER, Repository, Settings
+from core.agent.backups.sources import Found, Source
 
 needs_restic = pytest.mark.skipif(
     shutil.which("restic") is None or os.geteuid() != 0, reason="needs root, and restic: .ci/setup"

@@ -15,21 +15,15 @@ from types import SimpleNamespace
 
 import pytest
 
-from core.cluster.agent.gondolier_acme import agent, api, records
-from core.cluster.agent.gondolier_acme.lego import TIMEOUT, Lego
-from core.cluster.agent.gondolier_acme.machine import LocalMachine, Responder
-from core.cluster.agent.gondolier_acme.records import Record, Records, certificate_name, secret_value
-from core.cluster.agent.gondolier_acme.schedule import DAY, HOUR, RATE_LIMITED, Status, statuses_in
-from core.cluster.agent.gondolier_acme.settings import (
-    CHALLENGES,
-    CONFIG_MAP,
-    ENDPOINTS,
-    JSON,
-    LEASE,
-    RECORDS,
-    SECRETS,
-    Settings,
-)
+from core.agent.certificates import election, records
+from core.agent.certificates import renewal as agent
+from core.agent.certificates.lego import TIMEOUT, Lego
+from core.agent.certificates.machine import LocalMachine, Responder
+from core.agent.certificates.records import Record, Records, certificate_name, secret_value
+from core.agent.certificates.schedule import DAY, HOUR, RATE_LIMITED, Status, statuses_in
+from core.agent.certificates.settings import CHALLENGES, CONFIG_MAP, ENDPOINTS, LEASE, RECORDS, SECRETS, Settings
+from core.agent.common import kubernetes as api
+from core.agent.common.records import JSON
 from core.cluster.health.host_certificates import Finding, Gateways, hosts_condition, judge
 from tests.unit.agent.conftest import until
 
@@ -119,7 +113,7 @@ def world(monkeypatch: pytest.MonkeyPatch) -> World:
     clock = SimpleNamespace(
         time=lambda: world.now, monotonic=lambda: world.now, gmtime=time.gmtime, strftime=time.strftime
     )
-    for module in (agent, api, records):
+    for module in (agent, election, records):
         monkeypatch.setattr(module, "time", clock)
     monkeypatch.setattr(agent, "validity", lambda certificate: (world.now - DAY, world.now + DAY))
     return world

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from hypothesis import given
 from hypothesis import strategies as st
 
-from core.cluster.agent.gondolier_alarms.window import BURST, WINDOW, Alarms, Fault, News
+from core.agent.alerts.window import BURST, WINDOW, Alarms, Fault, News
 
 AFTER = 30
 BACKUP = Fault("backup", "degraded", "no backup")

@@ -9,11 +9,11 @@ from types import SimpleNamespace
 
 import pytest
 
-from core.cluster.agent.gondolier_acme import api
-from core.cluster.agent.gondolier_acme import settings as acme
-from core.cluster.agent.gondolier_acme.schedule import DAY, Status
-from core.cluster.agent.gondolier_alarms.settings import CONFIG_MAP, RUN_MARK, SERVER_MARK
-from core.support.visitor import Answer
+from core.agent.alerts.settings import CONFIG_MAP, RUN_MARK, SERVER_MARK
+from core.agent.certificates import election
+from core.agent.certificates import settings as acme
+from core.agent.certificates.schedule import DAY, Status
+from core.agent.common.probe import Answer
 from tests.unit.agent.alerting import DEPLOYMENTS, GATEWAYS, World, deployment
 
 OUTAGE = "site/alpha: down: web has no ready replica"
@@ -25,7 +25,7 @@ def world(monkeypatch: pytest.MonkeyPatch) -> World:
     clock = SimpleNamespace(
         time=lambda: world.now, monotonic=lambda: world.now, strftime=time.strftime, gmtime=time.gmtime
     )
-    monkeypatch.setattr(api, "time", clock)
+    monkeypatch.setattr(election, "time", clock)
     return world
 
 

@@ -9,10 +9,11 @@ from typing import Any
 
 import pytest
 
-from core.cluster.agent.gondolier_acme import api
-from core.cluster.agent.gondolier_backup.settings import ANNOTATION
-from core.cluster.agent.gondolier_backup.status import Rehearsal, Status, encode_status
-from core.support.visitor import Answer
+from core.agent.backups.settings import ANNOTATION
+from core.agent.backups.status import Status, encode_status
+from core.agent.certificates import election
+from core.agent.common.probe import Answer
+from core.agent.rehearsals.result import Rehearsal
 from tests.unit.agent.alerting import GATEWAYS, NODES, World
 
 DAY = 86400
@@ -24,7 +25,7 @@ def world(monkeypatch: pytest.MonkeyPatch) -> World:
     clock = SimpleNamespace(
         time=lambda: world.now, monotonic=lambda: world.now, strftime=time.strftime, gmtime=time.gmtime
     )
-    monkeypatch.setattr(api, "time", clock)
+    monkeypatch.setattr(election, "time", clock)
     world.targets = replace(world.targets, savers=["worker"])
     annotate(world)
     world.start()

@@ -4,82 +4,17 @@ from __future__ import annotations
 
 import fcntl
 import os
-import subprocess
-import time
-import uuid
-from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager
-from dataclasses import dataclass
+from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
 
-from core.cluster.agent.gondolier_backup.freezing import Freezer, find_consumers
-from core.cluster.agent.gondolier_backup.shadow import Shadow
-from core.cluster.agent.gondolier_backup.trees import Changed
+from core.agent.backups.shadow import Shadow
+from core.agent.volumes.freezing import find_consumers
+from core.agent.volumes.trees import Changed
+from tests.unit.agent.freezing import Node, node, until
 
-HIERARCHIES = {"v2": ("", "unified"), "v1": ("freezer",)}
-_LOOP = (
-    'echo $$ >$0/cgroup.procs; mount --bind -o $1 "$2" inside; : >$3; while :; do echo >>inside/rows; sleep .01; done'
-)
-
-
-def until(condition: Callable[[], object]) -> None:
-    while not condition():
-        time.sleep(0.01)
-
-
-@dataclass
-class Node:
-    folder: Path
-    groups: Path
-    is_v2: bool
-
-    @property
-    def volume(self) -> Path:
-        return self.folder / "a volume"
-
-    @property
-    def freezer(self) -> Freezer:
-        return Freezer(self.folder, self.groups if self.is_v2 else self.groups.parent.parent)
-
-    def consumers(self) -> frozenset[str]:
-        return find_consumers([str(self.volume)])[str(self.volume)]
-
-    def is_frozen(self, group: Path) -> bool:
-        return (group / ("cgroup.freeze" if self.is_v2 else "freezer.state")).read_text().strip() in ("1", "FROZEN")
-
-    @contextmanager
-    def pod(self, mounted: Path, options: str = "rw") -> Iterator[Path]:
-        """The control group of a pod, whose container appends to a file in its mount."""
-        group = self.groups / f"kubepods-pod{str(uuid.uuid4()).replace('-', '_')}.slice"
-        (container := group / f"cri-containerd-{uuid.uuid4().hex * 2}.scope").mkdir(parents=True)
-        command = ["unshare", "--mount", "sh", "-c", _LOOP, str(container), options, str(mounted), group.name]
-        process = subprocess.Popen(command, cwd=self.folder, stderr=subprocess.DEVNULL)
-        try:
-            until((self.folder / group.name).exists)
-            yield group
-        finally:
-            (group / ("cgroup.freeze" if self.is_v2 else "freezer.state")).write_text("0" if self.is_v2 else "THAWED")
-            process.kill()
-            process.wait()
-            until(lambda: not (container / "cgroup.procs").read_text())
-            container.rmdir()
-            group.rmdir()
-
-
-@pytest.fixture(params=HIERARCHIES)
-def node(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Node]:
-    roots = (Path("/sys/fs/cgroup", name) for name in HIERARCHIES[request.param])
-    if not (root := next((root for root in roots if (root / "cgroup.procs").exists()), None)):
-        pytest.skip(f"not applicable: this kernel has no control groups {request.param}")
-    if not os.access(root, os.W_OK) or subprocess.run(["unshare", "-m", "true"], check=False).returncode:
-        pytest.skip("needs root and mount namespaces")
-    node = Node(tmp_path, root / f"gondolier-test-{uuid.uuid4().hex[:8]}", request.param == "v2")
-    for folder in (node.groups, node.volume / "part", tmp_path / "inside", tmp_path / "a volume too"):
-        folder.mkdir(parents=True)
-    yield node
-    node.groups.rmdir()
+__all__ = ["node"]
 
 
 def test_consumers_are_the_pods_that_can_write_to_the_volume_or_a_part_of_it(node: Node) -> None:
@@ -116,10 +51,16 @@ def test_another_process_thaws_what_a_killed_one_has_frozen(node: Node) -> None:
         assert not node.is_frozen(group)
 
 
+def test_no_process_thaws_what_a_living_one_holds(node: Node) -> None:
+    with node.pod(node.volume) as group, node.freezer.holding(node.consumers):
+        node.freezer.thaw()
+        assert node.is_frozen(group)
+
+
 def test_a_consumer_that_is_thawed_or_new_spoils_the_copy(node: Node) -> None:
     with node.pod(node.volume) as group, ExitStack() as later:
         with pytest.raises(Changed, match="ran while it was read"), node.freezer.holding(node.consumers):
-            node.freezer.thaw()
+            node.switch(group, on=False)
         with pytest.raises(Changed, match="new user"), node.freezer.holding(node.consumers):
             later.enter_context(node.pod(node.volume))
         assert not node.is_frozen(group)

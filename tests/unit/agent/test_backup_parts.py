@@ -7,7 +7,7 @@ from dataclasses import replace
 from hypothesis import given
 from hypothesis import strategies as st
 
-from core.cluster.agent.gondolier_backup.parts import (
+from core.agent.backups.parts import (
     Counts,
     Part,
     SavedEtcd,

@@ -9,11 +9,12 @@ from typing import Any
 
 import pytest
 
-from core.cluster.agent.gondolier_backup.parts import Part, SavedVolume
-from core.cluster.agent.gondolier_backup.restic import LOCKED, ResticError
-from core.cluster.agent.gondolier_backup.service import Outcome, Postponed, Service
-from core.cluster.agent.gondolier_backup.settings import REQUEST, RUN_MARK, STATUS
-from core.cluster.agent.gondolier_backup.status import Rehearsal, Status, backup_problem, decode_status
+from core.agent.backups.parts import Part, SavedVolume
+from core.agent.backups.restic import LOCKED, ResticError
+from core.agent.backups.service import Outcome, Postponed, Service
+from core.agent.backups.settings import REQUEST, RUN_MARK, STATUS
+from core.agent.backups.status import Status, backup_problem, decode_status
+from core.agent.rehearsals.result import Rehearsal
 from tests.unit.agent.saving import SETTINGS
 
 MINUTE, HOUR, DAY = 60, 3600, 86400

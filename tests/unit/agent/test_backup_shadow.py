@@ -13,10 +13,10 @@ from pathlib import Path
 
 import pytest
 
-from core.cluster.agent.gondolier_backup import shadow as shadows
-from core.cluster.agent.gondolier_backup import trees
-from core.cluster.agent.gondolier_backup.listing import archive_of
-from core.cluster.agent.gondolier_backup.shadow import Shadow
+from core.agent.backups import shadow as shadows
+from core.agent.backups.shadow import Shadow
+from core.agent.volumes import copier, trees
+from core.agent.volumes.listing import archive_of
 from tests.unit.agent.saving import change, state_of
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux" or os.geteuid() != 0, reason="needs root on Linux")
@@ -49,7 +49,7 @@ def test_random_changes_before_and_between_the_passes(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, seed: int
 ) -> None:
     monkeypatch.setattr(shadows, "PIECE", PIECE)
-    monkeypatch.setattr(shadows, "write_back", lambda _: time.time_ns() - trees.MARGIN // 100)
+    monkeypatch.setattr(copier, "write_back", lambda _: time.time_ns() - trees.MARGIN // 100)
     chance = random.Random(f"{os.environ.get('GONDOLIER_TEST_SEED')} {seed}")
     snapshot: Snapshot = {}
     for folder in (volume := tmp_path / "volume", tmp_path / "shadows"):

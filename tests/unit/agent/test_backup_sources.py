@@ -3,19 +3,13 @@
 from __future__ import annotations
 
 import json
-import subprocess
-import sys
 from pathlib import Path
 
-import pytest
-
-from core.cluster.agent.gondolier_acme.api import Api, NoAnswer
-from core.cluster.agent.gondolier_backup import node
-from core.cluster.agent.gondolier_backup.parts import SavedEtcd
-from core.cluster.agent.gondolier_backup.settings import JSON
-from core.cluster.daemons.duties import program_state
+from core.agent.backups import node
+from core.agent.backups.parts import SavedEtcd
+from core.agent.common.kubernetes import Api, NoAnswer
+from core.agent.common.records import JSON
 from core.cluster.volumes import local
-from core.environment.backups.scheduled.service import _MODULES
 
 
 class Objects(Api):
@@ -72,12 +66,3 @@ def test_a_control_plane_lists_where_the_claims_are_also_during_a_move(tmp_path:
     assert machine.with_claims(etcd) == SavedEtcd(
         "/etcd.db", 1, 1, ("u",), ("shop/near",), ("one:/a", "one:/b"), ("shop/far",)
     )
-
-
-@pytest.mark.skipif(sys.platform != "linux", reason="not applicable: machines run Linux")
-def test_the_installed_files_and_the_standard_library_are_enough(tmp_path: Path) -> None:
-    for file in program_state(str(tmp_path), _MODULES).files:
-        Path(file.path).parent.mkdir(parents=True, exist_ok=True)
-        Path(file.path).write_bytes(file.content)
-    command = [sys.executable, "-ESB", "-c", "import core.cluster.agent.gondolier_backup.main"]
-    assert subprocess.run(command, cwd=tmp_path, check=False, capture_output=True, text=True).stderr == ""

@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-import ast
-import subprocess
-import sys
 import threading
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
@@ -13,21 +10,10 @@ from pathlib import Path
 
 import pytest
 
-from core.cluster.agent.duties import serve
-from core.cluster.agent.gondolier_alarms.machine import ThisMachine
-from core.cluster.daemons.duties import program_state
+from core.agent.alerts.machine import ThisMachine
+from core.agent.duties import serve
 
 MACHINE = ThisMachine(Path("/nonexistent"))
-
-
-def test_the_copied_modules_need_nothing_but_python(tmp_path: Path) -> None:
-    state = program_state(str(tmp_path / "program"))
-    for directory in state.directories:
-        Path(directory.path).mkdir()
-    for file in state.files:
-        ast.parse(file.content, feature_version=(3, 10))
-        Path(file.path).write_bytes(file.content)
-    subprocess.run([sys.executable, "-ESc", "import core.cluster.agent.duties"], cwd=tmp_path / "program", check=True)
 
 
 @dataclass

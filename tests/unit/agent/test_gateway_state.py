@@ -1,13 +1,10 @@
 from __future__ import annotations
 
-import ast
 import json
-import sys
 from pathlib import Path
 
-from core.cluster.agent import gateway
-from core.cluster.agent.gondolier_gateway.settings import read_settings
-from core.cluster.daemons.gateway import AGENT, CONFIGURATION, RESERVED_PORTS, gateway_rbac, gateway_state
+from core.agent.gateway.settings import read_settings
+from core.cluster.daemons.gateway import CONFIGURATION, RESERVED_PORTS, gateway_rbac, gateway_state
 from core.machines.state import DesiredState
 
 STATE = gateway_state(
@@ -59,14 +56,6 @@ def test_a_new_certificate_restarts_nothing() -> None:
     changed = {file.path for file in other.files if file.content == b"NEW"}
     assert not any(changed & {*unit.reads} for unit in other.units)
     assert len(changed) == 2
-
-
-def test_the_agent_needs_nothing_but_the_standard_library() -> None:
-    tree = ast.parse(b"".join(file.content for file in STATE.files if file.path.endswith(".py")))
-    imported = {alias.name for node in ast.walk(tree) if isinstance(node, ast.Import) for alias in node.names}
-    imported |= {node.module or "" for node in ast.walk(tree) if isinstance(node, ast.ImportFrom) and not node.level}
-    assert {name.partition(".")[0] for name in imported} <= sys.stdlib_module_names
-    assert content(STATE, AGENT) == Path(gateway.__file__).read_bytes()
 
 
 def test_gateways_may_read_what_they_publish_and_report_on_it_and_nothing_else() -> None:

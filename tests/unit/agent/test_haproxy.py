@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from core.cluster.agent.gondolier_gateway.runtime import Servers, servers_of
+from core.agent.gateway.runtime import Servers, servers_of
 from tests.ports import free_port
 from tests.unit.agent.conftest import PATIENCE, Agent, until
 from tests.unit.agent.fake_api import FakeApi

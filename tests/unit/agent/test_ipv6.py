@@ -12,9 +12,11 @@ from typing import Any
 
 import pytest
 
-from core.cluster.agent.gondolier_gateway import Settings, publications, render_haproxy, service_of, slice_of
-from core.cluster.agent.gondolier_gateway.decisions import Publication
-from core.cluster.agent.gondolier_gateway.servers import Haproxy
+from core.agent.gateway.decisions import Publication, publications
+from core.agent.gateway.objects import service_of, slice_of
+from core.agent.gateway.rendering import render_haproxy
+from core.agent.gateway.servers import Haproxy
+from core.agent.gateway.settings import Settings
 from core.model.schema.pod import KubernetesPod
 from core.workloads.pods.ports import service_manifest
 from tests.namespace import Namespace, namespace

@@ -7,7 +7,9 @@ from typing import Any
 
 import pytest
 
-from core.cluster.agent.gondolier_gateway import publications, reports, service_of, slice_of
+from core.agent.gateway.decisions import publications
+from core.agent.gateway.objects import service_of, slice_of
+from core.agent.gateway.reports import reports
 from core.cluster.daemons.gateway import addresses_object
 from tests.unit.agent.conftest import Agent, until
 from tests.unit.agent.fake_api import SERVICES, FakeApi

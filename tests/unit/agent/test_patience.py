@@ -6,9 +6,10 @@ import queue
 
 import pytest
 
-from core.cluster.agent.gondolier_gateway.api import ApiError, Watch
-from core.cluster.agent.gondolier_gateway.objects import Service, service_of
-from core.cluster.agent.gondolier_gateway.settings import Settings
+from core.agent.common.kubernetes import ApiError
+from core.agent.gateway.objects import Service, service_of
+from core.agent.gateway.settings import Settings
+from core.agent.gateway.watching import Watch
 
 SETTINGS = Settings("https://127.0.0.1:1", "", "", "", "gateway-1", pause=0.5, longest_pause=10)
 
@@ -26,13 +27,13 @@ def test_pauses_grow_with_every_failure_and_are_bounded(watch: Watch[Service]) -
 
 
 def test_the_time_that_the_api_asks_for_is_never_cut_short(watch: Watch[Service]) -> None:
-    assert watch._lost(ApiError("429", 60)) == 60
+    assert watch._lost(ApiError("429", 429, 60)) == 60
 
 
 def test_a_routine_end_of_a_watch_is_no_loss_of_the_api_unless_it_is_repeated(watch: Watch[Service]) -> None:
     watch.connected = True
-    watch._lost(ApiError("expired", routine=True))
+    watch._lost(ApiError("expired", 410))
     assert watch.connected
-    watch._lost(ApiError("expired", routine=True))
+    watch._lost(ApiError("expired", 410))
     assert not watch.connected
     assert watch.error == "expired"

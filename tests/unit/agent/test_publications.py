@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
-from core.cluster.agent.gondolier_gateway.decisions import Publication, parse_publish, publications
-from core.cluster.agent.gondolier_gateway.objects import service_of, slice_of
+from core.agent.gateway.decisions import Publication, parse_publish, publications
+from core.agent.gateway.objects import service_of, slice_of
 from tests.unit.agent.objects import endpoint_slice, service
 
 HTTP = ("http", 80, "TCP")

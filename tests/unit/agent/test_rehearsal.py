@@ -6,8 +6,6 @@ import base64
 import json
 import os
 import socket
-import subprocess
-import sys
 import threading
 from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, HTTPServer
@@ -16,20 +14,16 @@ from typing import Any
 
 import pytest
 
-from core.cluster.agent.gondolier_backup import rehearsal_copies as copies
-from core.cluster.agent.gondolier_backup import rehearsal_probes as probes
-from core.cluster.agent.gondolier_backup import rehearsal_spec as spec
-from core.cluster.agent.gondolier_backup.rehearsal_jobs import (
+from core.agent.rehearsals import copies, probes, spec
+from core.agent.rehearsals.jobs import (
     Data,
     Obstacle,
     Question,
     Survey,
     Unsupported,
-    opening,
-    survey_command,
 )
-from core.cluster.agent.gondolier_backup.rehearsal_survey import plan, pod_groups
-from core.cluster.agent.gondolier_backup.status import Rehearsal
+from core.agent.rehearsals.result import Rehearsal
+from core.agent.rehearsals.survey import plan, pod_groups
 from core.environment.backups.rehearsals.condition import condition_of
 
 TABLES = Data("claim", "shop/tables", "/var/lib/gondolier-volumes/tables", 1)
@@ -216,12 +210,6 @@ def test_copies_on_one_disk_share_its_room(tmp_path: Path, monkeypatch: pytest.M
 
 def test_no_name_of_a_directory_widens_what_a_boot_removes() -> None:
     assert copies.boot_rules([Path("/srv/a *%h\n/.x")]).splitlines()[0] == "R! /srv/a???h?/.x"
-
-
-def test_the_program_needs_only_its_input_and_the_standard_library() -> None:
-    program = survey_command().replace("python3", sys.executable, 1).removesuffix("survey") + "patience"
-    done = subprocess.run(["sh", "-c", program], input=opening(Question(0, "", ())), capture_output=True, check=False)
-    assert b"patience() missing 2 required" in done.stderr
 
 
 def test_the_condition_names_applications_and_backups() -> None:

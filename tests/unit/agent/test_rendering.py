@@ -5,18 +5,18 @@ from pathlib import Path
 
 import pytest
 
-from core.cluster.agent.gondolier_gateway.decisions import Publication
-from core.cluster.agent.gondolier_gateway.machine import listening
-from core.cluster.agent.gondolier_gateway.main import summary
-from core.cluster.agent.gondolier_gateway.rendering import (
+from core.agent.gateway.decisions import Publication
+from core.agent.gateway.machine import listening
+from core.agent.gateway.main import summary
+from core.agent.gateway.rendering import (
     own_ports,
     reloads_outlived,
     render_haproxy,
     render_nftables,
     stale_flows,
 )
-from core.cluster.agent.gondolier_gateway.servers import sift
-from core.cluster.agent.gondolier_gateway.settings import Settings
+from core.agent.gateway.servers import sift
+from core.agent.gateway.settings import Settings
 from tests.unit.agent.tools import need
 
 SETTINGS = Settings(server="https://127.0.0.1:1", ca="", cert="", key="", node="gateway-1")

@@ -10,9 +10,9 @@ from dataclasses import replace
 
 import pytest
 
-from core.cluster.agent.gondolier_gateway.decisions import Publication
-from core.cluster.agent.gondolier_gateway.objects import Options
-from core.cluster.agent.gondolier_gateway.rendering import render_nftables
+from core.agent.gateway.decisions import Publication
+from core.agent.gateway.objects import Options
+from core.agent.gateway.rendering import render_nftables
 from tests.unit.agent.conftest import PATIENCE
 from tests.unit.agent.tools import need
 

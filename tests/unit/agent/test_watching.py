@@ -4,9 +4,9 @@ import json
 import queue
 import time
 
-from core.cluster.agent.gondolier_gateway import service_of
-from core.cluster.agent.gondolier_gateway.api import Watch
-from core.cluster.agent.gondolier_gateway.settings import Settings
+from core.agent.gateway.objects import service_of
+from core.agent.gateway.settings import Settings
+from core.agent.gateway.watching import Watch
 from tests.unit.agent.certificates import Authority
 from tests.unit.agent.conftest import Agent, until
 from tests.unit.agent.fake_api import SERVICES, SLICES, FakeApi

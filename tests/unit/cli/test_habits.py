@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner, Result
 
+from core.agent.common.periods import parse_period
 from core.cli.main import main
-from core.support.periods import parse_period
 from tests.simulator.home import Home
 from tests.unit.cli.conftest import EKS
 from tests.unit.cli.walking import COMMANDS, WITHOUT_JSON

@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
+from core.agent.common.disk_space import NODE_PATHS, Disk, disk_problem
 from core.cluster.daemons.reserved_resources import disk_thresholds
 from core.cluster.spec.blueprint import Quirks
 from core.cluster.volumes.local import ROOTS
-from core.support.disk_space import NODE_PATHS, Disk, disk_problem
 
 GIB = 2**30
 SHARED = disk_thresholds(Quirks(shared_disk=True))

@@ -14,12 +14,12 @@ from typing import Any
 
 import pytest
 
+from core.agent.volumes.freezing import group_by_ties
 from core.cluster.encryption.snapshot_label import SnapshotLabel
 from core.environment.backups.exporting import export_archive, new_label
 from core.environment.backups.retention import expired_backups, scheduled_backups
 from core.environment.backups.volume_index import VOLUMES, Volume
 from core.environment.backups.volumes.consumers import stop_pods
-from core.environment.backups.volumes.freezing import group_by_consumers
 from core.store import sealed
 from core.store.export_file import Label, new_archive
 from core.store.keys import keys_directory, write_private
@@ -180,7 +180,7 @@ def test_maintain_does_nothing_without_a_directory_and_a_passphrase(
 def test_volumes_with_a_common_user_are_read_together() -> None:
     tables, log, shared, separate, unused = (Volume("volume", "box", name, "box", f"/v/{name}") for name in "abcde")
     users = {tables: "1", log: "2", shared: "12", separate: "3", unused: ""}
-    groups = group_by_consumers({volume: frozenset(ids) for volume, ids in users.items()})
+    groups = group_by_ties({volume: frozenset(ids) for volume, ids in users.items()})
     assert groups == [[tables, log, shared], [separate], [unused]]
 
 

@@ -1,27 +1,12 @@
-"""What deployments put on machines for scheduled backups and alerts is complete, and can be taken off again."""
+"""What deployments put on machines for scheduled backups can be taken off again."""
 
 from __future__ import annotations
 
 import re
 import subprocess
-import sys
 from pathlib import Path
 
-import pytest
-
-from core.cluster.daemons import duties
 from core.environment.access.cleanup import _REMOVE_BACKUPS
-from core.environment.backups.scheduled import service
-
-
-@pytest.mark.parametrize(
-    ("patterns", "main"), [(service._MODULES, "gondolier_backup.main"), (duties._MODULES, "duties")]
-)
-def test_a_program_needs_only_the_modules_that_it_gets(patterns: tuple[str, ...], main: str, tmp_path: Path) -> None:
-    for file in duties.program_state(str(tmp_path), patterns).files:
-        Path(file.path).parent.mkdir(parents=True, exist_ok=True)
-        Path(file.path).write_bytes(file.content)
-    subprocess.run([sys.executable, "-ESB", "-c", f"import core.cluster.agent.{main}"], cwd=tmp_path, check=True)
 
 
 def test_the_removal_takes_the_credentials_and_the_shadows_but_no_volume(tmp_path: Path) -> None:

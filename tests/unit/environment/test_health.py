@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from core.agent.certificates.schedule import Status
 from core.api.health import with_health
 from core.api.status import (
     ApplicationStatus,
@@ -18,7 +19,6 @@ from core.api.status import (
     NodeStatus,
 )
 from core.cli.environments.status_lines import status_lines
-from core.cluster.agent.gondolier_acme.schedule import Status
 from core.cluster.health.host_certificates import Gateways, hosts_condition, judge
 
 WORKERS = tuple(NodeStatus(name, "worker", True, "") for name in ("kube-2", "kube-3"))

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from core.cluster.agent.gondolier_backup.parts import Part, SavedEtcd, SavedVolume
+from core.agent.backups.parts import Part, SavedEtcd, SavedVolume
 from core.environment.backups.scheduled.backup import label_of
 from core.environment.backups.scheduled.folder import Series
 from core.model.document import parse

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from core.cluster.agent.gondolier_backup.parts import Part, SavedEtcd
+from core.agent.backups.parts import Part, SavedEtcd
 from core.cluster.encryption.snapshot_keys import missing_keys
 from core.cluster.encryption.snapshot_label import read_label
 from core.cluster.etcd.snapshots import is_intact

@@ -6,9 +6,9 @@ from contextlib import aclosing
 
 import pytest
 
+from core.agent.common.quantities import parse_quantity
 from core.kube.client.api import Cluster
 from core.kube.metrics import POINTS, watch_usage
-from core.support.quantities import parse_quantity
 from tests.unit.kube.fake_api import FakeApi, Fault
 
 

@@ -9,12 +9,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from core.agent.common.periods import age_text, parse_duration
 from core.api.live.filters import Filter, parse_filter
 from core.api.objects import ClusterRef
 from core.api.tables import Column, LiveRow
 from core.kube.rows import Metadata
 from core.kube.tables.kinds import TYPED
-from core.support.periods import age_text, parse_duration
 
 NOW = 1_000_000.0
 

@@ -10,9 +10,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from core.agent.common.periods import age_text
 from core.kube.rows import Metadata, NodeRow, PodRow
 from core.kube.rows.status_text import PodSummary, _full_summary, age_seconds, node_status, pod_summary, restarts_text
-from core.support.periods import age_text
 from tests.unit.kube.samples import pod, running
 
 

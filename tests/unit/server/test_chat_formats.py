@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from core.support.chat_formats import FORMATS, request_for
+from core.agent.common.chat_formats import FORMATS, request_for
 
 TEXT = "lab: down: <!channel> <users/all> @everyone ``` & more"
 

@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 
+from core.agent.alerts.window import Alarms, Fault
 from core.api.health import with_health
 from core.api.status import (
     ApplicationStatus,
@@ -16,7 +17,6 @@ from core.api.status import (
     InstanceStatus,
     NodeStatus,
 )
-from core.cluster.agent.gondolier_alarms.window import Alarms, Fault
 from core.server.faults import faults_of
 
 

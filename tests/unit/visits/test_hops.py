@@ -7,12 +7,12 @@ from dataclasses import replace
 
 import pytest
 
+from core.agent.common.probe import LOOPS, REFUSED, SILENT, TIMEOUT, Answer, Request
 from core.environment.visits.backends import Backend
 from core.environment.visits.firewall import Firewall, blame, parse_firewall, risen, suspicion
 from core.environment.visits.hops import Trial, Way
 from core.environment.visits.pod_network import Packet, judge_packets
 from core.environment.visits.route import Backing, Entrance, Page, Route
-from core.support.visitor import LOOPS, REFUSED, SILENT, TIMEOUT, Answer, Request
 
 GATEWAY, POD, CONTROLLER = "192.0.2.1", "10.244.1.5", "10.244.2.7"
 ENTRANCE = Entrance("gateway-1", GATEWAY, GATEWAY)

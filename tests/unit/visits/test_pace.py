@@ -6,12 +6,12 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from itertools import pairwise
 
+from core.agent.common.probe import REFUSED, Answer, Request
 from core.api.status import ApplicationStatus, ComponentStatus
 from core.environment.visits.checking import Finding
 from core.environment.visits.evidence import Evidence, still_valid
 from core.environment.visits.pace import PAUSE, Ask, OneAtATime, WholeChecks
 from core.environment.visits.route import Route
-from core.support.visitor import REFUSED, Answer, Request
 
 GATEWAYS = [Ask(Request(f"192.0.2.{number}", 80, "/"), "web", "entrance", f"gateway-{number}") for number in (1, 2)]
 PODS = [Ask(Request(f"10.244.0.{number}", 80, "/"), "web", "pod", "gateway-1") for number in (1, 2, 3)]

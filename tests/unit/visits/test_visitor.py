@@ -15,10 +15,7 @@ from typing import Any
 
 import pytest
 
-from core.environment.visits import asking
-from core.environment.visits.certificates import expiry
-from core.environment.visits.route import Route
-from core.support.visitor import (
+from core.agent.common.probe import (
     AT_ONCE,
     CAN_KNOCK,
     LOOPS,
@@ -30,6 +27,9 @@ from core.support.visitor import (
     ask,
     read_answer,
 )
+from core.environment.visits import asking
+from core.environment.visits.certificates import expiry
+from core.environment.visits.route import Route
 
 HOST = "shop.example.test"
 

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from core.agent.common.quantities import memory_bytes
 from core.cluster.daemons.docker_engine import DAEMON, daemon_settings, engine_state, smaller_mtu
 from core.cluster.spec.blueprint import Quirks
 from core.model.ports.allocation import ALL_PORTS, PortKey
@@ -19,7 +20,6 @@ from core.model.schema.registry import Registry
 from core.model.schema.scope import Protocol
 from core.store.vault import MarkedSecret
 from core.support.errors import Refusal
-from core.support.quantities import memory_bytes
 from core.workloads.docker import labels
 from core.workloads.docker.configuration import Configuration, Placement, container_configuration
 from core.workloads.docker.endpoints import application_endpoints

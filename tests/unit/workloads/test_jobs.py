@@ -7,13 +7,13 @@ from typing import Any
 
 import pytest
 
+from core.agent import jobs as agent
+from core.agent.common.cron import parse_schedule
 from core.api.jobs import JobRequest, RunState
 from core.model.schema.container import COMMANDS, Application
 from core.model.schema.pod import KubernetesPod
 from core.simulator.kubernetes.controllers.workloads.cronjob import is_due as fires
-from core.support.cron import parse_schedule
 from core.workloads.docker import labels
-from core.workloads.docker.agent import jobs as agent
 from core.workloads.docker.configuration import Placement, container_configuration
 from core.workloads.jobs.runs import KEPT, LATEST_START, VERSION, Launch, Run, Versions, is_due
 from core.workloads.pods.jobs.manifests import base_name, job_manifest, kubernetes_schedule

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import partial
 
+from core.agent.common.quantities import cpu_text, memory_text
 from core.api.status import UsageStatus
-from core.support.quantities import cpu_text, memory_text
 from tui.actions.main_view import MainView
 from tui.actions.secret_values import show_values
 from tui.dialogs.text import TextScreen

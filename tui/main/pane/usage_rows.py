@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from core.agent.common.quantities import cpu_text, memory_text
 from core.api.objects import ClusterRef
 from core.api.status import UsageStatus
 from core.api.views import Usage
-from core.support.quantities import cpu_text, memory_text
 from tui.main.pane.facts import instances_of, machines_of
 from tui.main.pane.readings import Reading
 from tui.main.pane.sheet import Row

@@ -7,10 +7,11 @@ from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, replace
 
+from core.agent.backups.status import Status
+from core.agent.rehearsals.jobs import read_results
+from core.agent.rehearsals.result import Rehearsal
 from core.api.status import ConditionStatus
 from core.catalogue import library
-from core.cluster.agent.gondolier_backup.rehearsal_jobs import read_results
-from core.cluster.agent.gondolier_backup.status import Rehearsal, Status
 from core.model.environment import Environment
 from core.store.store import Store
 

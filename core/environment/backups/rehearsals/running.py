@@ -12,7 +12,7 @@ from dataclasses import replace
 from typing import Any
 from zipfile import BadZipFile
 
-from core.cluster.agent.gondolier_backup.rehearsal_jobs import (
+from core.agent.rehearsals.jobs import (
     END_OF_ARCHIVE,
     SIGN_OF_LIFE,
     Data,
@@ -24,15 +24,15 @@ from core.cluster.agent.gondolier_backup.rehearsal_jobs import (
     opening,
     read_results,
     read_survey,
-    survey_command,
 )
-from core.cluster.agent.gondolier_backup.status import Rehearsal
+from core.agent.rehearsals.result import Rehearsal
 from core.engine.step import Report
 from core.environment.backups.data_listing import list_data
 from core.environment.backups.importing import UnlockedExport
 from core.environment.backups.rehearsals.declared import declared_applications
 from core.environment.backups.volume_index import Volume, saved_volumes
 from core.environment.context import EnvironmentContext
+from core.machines.agent import agent_command
 from core.machines.directory_trees import TREE_TIMEOUT
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.login_shell import Chunks
@@ -91,7 +91,8 @@ async def _on_machine(
     applications = declared_applications(host.host) if (host := context.hosts.get(first.component)) else None
     question = Question(backup.label.time, first.machine, tuple(members), unsaved, applications)
     connection = await context.connections.get(first.machine)
-    survey = read_survey(await _answer(connection, survey_command(), [opening(question)], _SURVEY_SECONDS))
+    command = await agent_command(connection, "survey")
+    survey = read_survey(await _answer(connection, command, [opening(question)], _SURVEY_SECONDS))
     tried = [
         await _run(connection, job, backup, [members[data] for data in job.volumes], report) for job in survey.jobs
     ]
@@ -104,7 +105,9 @@ async def _run(
     """The results have this computer's time, like the rest of the home's records."""
     async with aclosing(_input(job, backup, members, connection.name, report)) as chunks:
         try:
-            results = read_results(await _answer(connection, job_command(), chunks, TREE_TIMEOUT))
+            results = read_results(
+                await _answer(connection, job_command(await agent_command(connection)), chunks, TREE_TIMEOUT)
+            )
         except _Unreadable as error:
             results = job.ended_by(str(error), 0)
     return [replace(each, time=time.time(), problem=redact(each.problem), log=redact(each.log)) for each in results]

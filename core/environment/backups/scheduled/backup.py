@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from dataclasses import asdict
 from typing import IO, Any, cast
 
-from core.cluster.agent.gondolier_backup.parts import Part, SavedVolume, backup_at
+from core.agent.backups.parts import Part, SavedVolume, backup_at
 from core.cluster.etcd.snapshots import snapshot_name
 from core.cluster.spec.keyring import ENCRYPTION, RETIRED, Key, configuration, keys_in, read_keys
 from core.environment.backups.exporting import KEYS, LAYERS, ROWS, SNAPSHOTS

@@ -10,7 +10,7 @@ from typing import IO
 
 from msgspec.structs import replace
 
-from core.cluster.agent.gondolier_backup.parts import SavedEtcd
+from core.agent.backups.parts import SavedEtcd
 from core.cluster.encryption.snapshot_keys import required_keys
 from core.cluster.encryption.snapshot_label import SnapshotLabel
 from core.cluster.immutable_options import OPTIONS

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
-from core.cluster.agent.gondolier_backup.parts import Part
+from core.agent.backups.parts import Part
 from core.environment.backups.importing import UnlockedExport
 from core.environment.backups.scheduled.backup import (
     ScheduledBackup,

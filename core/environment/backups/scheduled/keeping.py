@@ -7,7 +7,7 @@ import time
 from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import asynccontextmanager, suppress
 
-from core.cluster.agent.gondolier_backup.parts import Part
+from core.agent.backups.parts import Part
 from core.engine.step import Change, Report, Step
 from core.engine.witness import Show, Verdict, Witness
 from core.environment.backups.named_secrets import lacking

@@ -6,10 +6,10 @@ import asyncio
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 
+from core.agent.backups.settings import STATUS
+from core.agent.backups.status import Status, backup_problem, clock, decode_status
 from core.api.health import BACKUPS_ON_SCHEDULE
 from core.api.status import ConditionStatus
-from core.cluster.agent.gondolier_backup.settings import STATUS
-from core.cluster.agent.gondolier_backup.status import Status, backup_problem, clock, decode_status
 from core.environment.backups.scheduled.savers import savers
 from core.environment.context import EnvironmentContext
 from core.machines.ssh.connection import Connection

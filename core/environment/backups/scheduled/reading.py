@@ -8,9 +8,9 @@ from dataclasses import dataclass
 from functools import lru_cache
 from pathlib import Path
 
-from core.cluster.agent.gondolier_backup.parts import Part, backup_at, backup_times
-from core.cluster.agent.gondolier_backup.restic import Restic, ResticError
-from core.cluster.agent.gondolier_backup.settings import Repository
+from core.agent.backups.parts import Part, backup_at, backup_times
+from core.agent.backups.restic import Restic, ResticError
+from core.agent.backups.settings import Repository
 from core.environment.backups.scheduled.folder import Series, files_if_any
 from core.environment.backups.scheduled.local_restic import local_restic
 from core.environment.backups.scheduled.repositories import password_file

@@ -5,7 +5,7 @@ from __future__ import annotations
 import secrets
 from pathlib import Path
 
-from core.cluster.agent.gondolier_backup.settings import Repository
+from core.agent.backups.settings import Repository
 from core.cluster.spec.trusted_authorities import read_authorities
 from core.model.schema.declaration import Declaration
 from core.model.schema.duties import Backups

@@ -6,8 +6,8 @@ import asyncio
 import time
 from datetime import UTC, datetime
 
-from core.cluster.agent.gondolier_backup.settings import REQUEST
-from core.cluster.agent.gondolier_backup.status import Status
+from core.agent.backups.settings import REQUEST
+from core.agent.backups.status import Status
 from core.engine.step import Report
 from core.environment.backups.scheduled.machine_status import read_status, read_statuses
 from core.environment.backups.scheduled.repositories import backups_of

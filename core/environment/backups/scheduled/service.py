@@ -8,8 +8,7 @@ from collections.abc import Sequence
 from dataclasses import asdict, replace
 from functools import partial
 
-from core.cluster.agent.gondolier_backup.settings import FOLDER, NAME, PROGRAMS, RESTIC, SETTINGS, Settings, is_exempt
-from core.cluster.daemons.duties import program_state
+from core.agent.backups.settings import FOLDER, NAME, PROGRAMS, RESTIC, SETTINGS, Settings, is_exempt
 from core.cluster.spec.blueprint import secret_file, unit_file
 from core.cluster.volumes.host_paths import host_data_paths
 from core.engine.step import Change, Report, Step
@@ -23,7 +22,8 @@ from core.environment.backups.scheduled.savers import Site, nodes_with_data, sav
 from core.environment.backups.volume_index import Data, Volume, host_path_volume
 from core.environment.context import EnvironmentContext, MachineOwner
 from core.environment.host_context import HostContext
-from core.machines.state import Binary, DesiredState, Directory, Unit, combine, stopped_units
+from core.machines.agent import service
+from core.machines.state import Binary, DesiredState, Directory, Unit, stopped_units
 from core.model.host_data import data_paths, declared_host_paths
 from core.model.phases import Phase
 from core.model.schema.duties import Backups
@@ -31,16 +31,10 @@ from core.providers.http_proxy import proxy_settings
 from core.providers.machine_context import Node
 from core.support.errors import Unknown
 
-PACKAGES = ("python3", "ca-certificates")
+PACKAGES = ("ca-certificates",)
 UNIT = f"{NAME}.service"
 
-_MODULES = (
-    *(
-        f"core/cluster/agent/{name}.py"
-        for name in ("gondolier_backup/*", "gondolier_acme/api", "gondolier_acme/settings")
-    ),
-    "core/support/cron.py",
-)
+_FORMER_MODULES = f"{PROGRAMS}/core"
 _WITHOUT = replace(stopped_units(UNIT), absent=(PROGRAMS, SETTINGS, FOLDER))
 
 
@@ -58,19 +52,19 @@ def service_state(
     """The desired state of the service on a machine. Raises `Unknown` until its repository has a password."""
     if not password_file(context.keys, site.component).exists():
         raise Unknown(f"the password of the backups of {site.component}")
-    owner, program = _owner(site), program_state(PROGRAMS, _MODULES)
+    owner = _owner(site)
     omitted = {each.volume.name: each.obstacle for each in anonymous if each.volume.machine == node.name}
     fields = asdict(replace(_settings(context, site, node, host_paths), anonymous=omitted))
     settings = secret_file(SETTINGS, f"{json.dumps(fields, indent=2)}\n".encode())
-    unit = unit_file(UNIT, programs=PROGRAMS, proxy=proxy_settings(owner.http_proxy, owner.no_proxy))
-    service = DesiredState(
+    unit = unit_file(UNIT, proxy=proxy_settings(owner.http_proxy, owner.no_proxy), **service("backups"))
+    return DesiredState(
         packages=PACKAGES,
-        directories=(Directory(FOLDER),),
+        directories=(Directory(FOLDER), Directory(PROGRAMS)),
         binaries=(Binary(RESTIC, *context.artifacts.table.independent("restic")),),
         files=(settings, unit),
-        units=(Unit(UNIT, reads=tuple(file.path for file in (*program.files, settings, unit))),),
+        absent=(_FORMER_MODULES,),
+        units=(Unit(UNIT, reads=(settings.path, unit.path)),),
     )
-    return combine([program, service])
 
 
 def _owner(site: Site) -> MachineOwner:

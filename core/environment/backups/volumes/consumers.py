@@ -8,8 +8,8 @@ import shlex
 from collections.abc import AsyncIterator, Collection, Sequence
 from contextlib import asynccontextmanager
 
+from core.agent.common.kubernetes import replica_of
 from core.cluster.daemons.container_runtime import CRICTL_SETTINGS
-from core.cluster.volumes.placement import replica_of
 from core.engine.step import Report
 from core.environment.backups.volume_index import Volume
 from core.environment.context import EnvironmentContext

@@ -7,13 +7,15 @@ from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import asdict
 
+from core.agent import jobs as agent
+from core.agent.common.docker import EngineError
+from core.agent.common.records import JSON
 from core.api.terminal import Terminal
 from core.machines.ssh.connection import Connection
 from core.model.schema.container import Application
 from core.store.vault import mask_secrets
 from core.support.errors import NotFound, Refusal, Transient, Trouble, Unreachable
 from core.workloads.docker import labels
-from core.workloads.docker.agent import jobs as agent
 from core.workloads.docker.applications import find_placements
 from core.workloads.docker.configuration import Configuration, container_configuration, container_name
 from core.workloads.docker.context import DockerHostContext
@@ -33,7 +35,7 @@ async def open_runs(connection: Connection) -> AsyncIterator[agent.Runs]:
     """The runs of a connected machine; the engine's errors in the block become Gondolier's."""
     try:
         yield agent.Runs(str(await engine_socket(connection)))
-    except agent.EngineError as error:
+    except EngineError as error:
         raise (Transient if error.status >= 500 else Trouble)(str(error), where=connection.name) from error
     except (OSError, asyncio.IncompleteReadError) as error:
         raise Unreachable(f"the Docker engine does not answer: {error}", where=connection.name) from error
@@ -127,7 +129,7 @@ class HostJobs:
             except agent.Busy:
                 raise AlreadyRunning(launch, self._context.host.name) from None
 
-    async def _live(self, runs: agent.Runs, application: Application) -> agent.JSON | None:
+    async def _live(self, runs: agent.Runs, application: Application) -> JSON | None:
         live = await runs.shown(container_name(application.name))
         return live if live and self._context.owns(live["Config"]["Labels"], application.name) else None
 
@@ -149,7 +151,7 @@ class HostJobs:
         return self._context.values(application, generate=True)
 
 
-def _run(shown: agent.JSON) -> Run:
+def _run(shown: JSON) -> Run:
     state, own = shown["State"], shown["Config"]["Labels"]
     application, _, job = own[agent.JOB].partition(".")
     head = (shown["Name"][1:], application, job, own[agent.CAUSE], own[agent.IMAGE])

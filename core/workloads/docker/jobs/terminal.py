@@ -10,8 +10,9 @@ import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, closing, suppress
 
+from core.agent.common.docker import EngineError
+from core.agent.jobs import Runs
 from core.support.errors import Unreachable
-from core.workloads.docker.agent.jobs import EngineError, Runs
 from core.workloads.docker.log_frames import HEADER, size_of
 from core.workloads.jobs.runs import Launch, Run
 from core.workloads.jobs.terminal import exit_status

@@ -6,11 +6,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
+from core.agent.common.probe import concrete_name
 from core.cluster.openings import ENTRY_POINTS
 from core.model.checks.ingress_hosts import is_left_to_cert_manager
 from core.model.ports.nginx import NGINX_CLASS, PREFIX, needs_nginx
 from core.model.schema.container import Application, ApplicationPort
-from core.support.visitor import concrete_name
 from core.workloads.pods.rendering import service_name
 
 REDIRECT = f"{PREFIX}configuration-snippet"

@@ -5,7 +5,7 @@ from __future__ import annotations
 import hashlib
 from collections.abc import Iterable
 
-from core.support.cron import parse_schedule
+from core.agent.common.cron import parse_schedule
 from core.workloads.jobs.runs import KEPT, LATEST_START, Launch
 from core.workloads.pods.rendering import Manifest, with_digest
 from core.workloads.tenant import APPLICATION, ID, Tenant

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 import pytest
 
-from core.cluster.agent.gondolier_acme.settings import PORT
+from core.agent.certificates.settings import PORT
 from core.model.schema.role import Role
 from core.providers.base import OpenPort
 from core.providers.openstack.networking.security_rules import (

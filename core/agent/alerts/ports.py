@@ -1,0 +1,30 @@
+"""Asks each published port the way that its visitors do."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from core.agent.alerts.alerts import Machine
+from core.agent.alerts.settings import Targets
+from core.agent.alerts.window import Fault
+from core.agent.common.probe import Answer, Request
+from core.agent.common.records import JSON
+
+
+def port_faults(machine: Machine, targets: Targets) -> Iterator[Fault]:
+    """A port is down if no gateway serves it. A gateway that fails where another serves is one fault for all ports."""
+    visits = [visit for ways in targets.ports.values() for visit in ways.values()]
+    problems = map(_problem, visits, machine.visit([Request(**visit["request"]) for visit in visits]))
+    for title, ways in targets.ports.items():
+        failing = {gateway: problem for gateway in ways if (problem := next(problems))}
+        if failing and len(failing) == len(ways):
+            yield Fault(f"port {title}", "down", f"{title}: {next(iter(failing.values()))}")
+            continue
+        for gateway, problem in failing.items():
+            yield Fault(f"gateway {gateway}", "degraded", f"{gateway} does not serve {title}: {problem}")
+
+
+def _problem(visit: JSON, answer: Answer) -> str:
+    if visit["must_exist"] and answer.no_route:
+        return "the ingress controller has no route to it"
+    return "" if answer.served else answer.text
