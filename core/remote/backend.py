@@ -5,11 +5,18 @@ from __future__ import annotations
 from functools import cached_property
 from typing import TYPE_CHECKING
 
+from core.api.home.applications import ApplicationsApi
+from core.api.home.backups import BackupsApi
+from core.api.home.kubeconfigs import KubeconfigsApi
+from core.api.home.maintenance import MaintenanceApi
+from core.api.home.plans import PlansApi
+from core.api.home.runs import RunsApi
 from core.api.objects import ClusterRef
 from core.api.status import EnvironmentStatus
 from core.backend import Backend
 from core.backend.base import BaseBackend
 from core.operations.connections import ClusterConnections
+from core.operations.home import MachinesPart
 from core.remote.client import Client
 from core.remote.login.stored import require_login
 from core.remote.parts.clusters import ProxyConnections, ProxyKubeconfigs, clusters_of
@@ -18,32 +25,26 @@ from core.remote.parts.files import ServerBackups, ServerFiles
 from core.remote.parts.machines import ServerApplications, ServerMachines
 from core.remote.parts.runs import ServerForeground, ServerPlans, ServerRuns
 from core.remote.routing.lists import AllConnections, AllEnvironments, AllGuards, AllJournals, LastAnswer
-from core.remote.routing.machines import AllApplications, AllKubeconfigs, AllMachines
 from core.remote.routing.places import Places, Router
-from core.remote.routing.runs import AllForeground, AllMaintenance, AllPlans, AllRuns
+from core.remote.routing.runs import AllForeground
 from core.remote.tasks import Tasks
 from core.store.store import Store
 
 if TYPE_CHECKING:
-    from core.api.home.applications import ApplicationsApi
     from core.api.home.artifacts import ArtifactsApi
-    from core.api.home.backups import BackupsApi, RestoresApi, TransferApi
+    from core.api.home.backups import RestoresApi, TransferApi
     from core.api.home.catalogue import CatalogueApi
     from core.api.home.documents import DocumentsApi
     from core.api.home.environments import EnvironmentsApi
     from core.api.home.foreground import ForegroundApi
-    from core.api.home.kubeconfigs import KubeconfigsApi
-    from core.api.home.maintenance import MaintenanceApi
     from core.api.home.orders import OrdersApi
     from core.api.home.orphans import OrphansApi
-    from core.api.home.plans import PlansApi
     from core.api.home.prompts import AskSecret
-    from core.api.home.runs import RunsApi
     from core.api.home.trash import TrashApi
     from core.api.home.versions import VersionsApi
     from core.api.team.interface import TeamApi
     from core.backend.worker import Worker
-    from core.operations.home import GuardState, JournalWriter, MachinesPart
+    from core.operations.home import GuardState, JournalWriter
 
 
 class TeamBackend(BaseBackend):
@@ -65,7 +66,7 @@ class TeamBackend(BaseBackend):
         self._overview = LastAnswer(self._remote.overview, Overview() if for_console else None)
         super().__init__(store, worker=worker, ask_secret=ask_secret)
         self._places = self._hosted(Places(store))
-        self._router = Router(self._places)
+        self._router = Router(self._places, self.client)
 
     async def close(self) -> None:
         self._listed.close()
@@ -105,11 +106,14 @@ class TeamBackend(BaseBackend):
     def machines(self) -> MachinesPart:
         from core.backend.machines.service import Machines
 
-        return AllMachines(self._router, self._hosted(Machines(self.store, self._access)), ServerMachines(self.client))
+        local: MachinesPart = self._hosted(Machines(self.store, self._access))
+        return self._router.join("machines", MachinesPart, local, ServerMachines(self.client))
 
     @cached_property
     def applications(self) -> ApplicationsApi:
-        return AllApplications(self._router, self._local.applications, ServerApplications(self.client))
+        return self._router.join(
+            "applications", ApplicationsApi, self._local.applications, ServerApplications(self.client)
+        )
 
     @cached_property
     def documents(self) -> DocumentsApi:
@@ -127,7 +131,7 @@ class TeamBackend(BaseBackend):
 
     @cached_property
     def runs(self) -> RunsApi:
-        return AllRuns(self._router, self._local.runs, ServerRuns(self.client, self.tasks))
+        return self._router.join("runs", RunsApi, self._local.runs, ServerRuns(self.client, self.tasks))
 
     @property
     def orders(self) -> OrdersApi:
@@ -136,7 +140,7 @@ class TeamBackend(BaseBackend):
 
     @cached_property
     def plans(self) -> PlansApi:
-        return AllPlans(self._router, self._local.plans, ServerPlans(self.client))
+        return self._router.join("plans", PlansApi, self._local.plans, ServerPlans(self.client))
 
     @cached_property
     def foreground(self) -> ForegroundApi:
@@ -144,11 +148,13 @@ class TeamBackend(BaseBackend):
 
     @cached_property
     def maintenance(self) -> MaintenanceApi:
-        return AllMaintenance(self._router, self._local.maintenance, self._remote_runs)
+        return self._router.join("maintenance", MaintenanceApi, self._local.maintenance, self._remote_runs)
 
     @cached_property
     def kubeconfigs(self) -> KubeconfigsApi:
-        return AllKubeconfigs(self._router, self._local.kubeconfigs, ProxyKubeconfigs(self.client, self._remote))
+        return self._router.join(
+            "kubeconfigs", KubeconfigsApi, self._local.kubeconfigs, ProxyKubeconfigs(self.client, self._remote)
+        )
 
     @cached_property
     def transfer(self) -> TransferApi:
@@ -160,13 +166,11 @@ class TeamBackend(BaseBackend):
     def restores(self) -> RestoresApi:
         from core.remote.routing.maintenance import AllRestores
 
-        return AllRestores(self._places, self._local.restores, self._remote_files, self._remote)
+        return AllRestores(self._places, self._local.restores, self._remote_files, self._remote, self.client)
 
     @cached_property
     def backups(self) -> BackupsApi:
-        from core.remote.routing.maintenance import AllBackups
-
-        return AllBackups(self._router, self._local.backups, ServerBackups(self.client))
+        return self._router.join("backups", BackupsApi, self._local.backups, ServerBackups(self.client))
 
     @cached_property
     def trash(self) -> TrashApi:

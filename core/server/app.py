@@ -23,6 +23,7 @@ from core.server.proxy.forwarding import Proxy
 from core.server.routes import (
     actions,
     backups,
+    calls,
     documents,
     environments,
     files,
@@ -42,7 +43,7 @@ from core.server.web.mistakes import describe_refusal, invalid_request
 from core.support.errors import Trouble
 from core.support.versions import own_version
 
-_MODULES = (logins, environments, documents, layers, plans, actions, tasks, lifecycle, files, backups, machines)
+_MODULES = (logins, environments, documents, layers, plans, actions, tasks, lifecycle, files, backups, machines, calls)
 
 _DESCRIPTION = f"""\
 Environments, their documents, plans and runs. What changes machines is a *task* in the environment's queue.

@@ -9,9 +9,8 @@ from contextlib import aclosing, suppress
 from dataclasses import asdict, dataclass, field, replace
 
 from core.api.access import Identity
-from core.api.health import with_health
 from core.api.operations import JournalEntry, JournalQuery
-from core.api.status import EndpointStatus, EnvironmentStatus
+from core.api.status import EnvironmentStatus
 from core.model.schema.guardrails import Guardrails
 from core.remote.client import Client, path_of
 from core.support.errors import Trouble
@@ -31,7 +30,7 @@ class Overview:
 
 
 class ServerEnvironments:
-    """Implements `EnvironmentsApi`."""
+    """The calls of `EnvironmentsApi` that are not in the table."""
 
     def __init__(self, client: Client) -> None:
         self._client = client
@@ -53,9 +52,6 @@ class ServerEnvironments:
 
     async def status(self, environment: str) -> EnvironmentStatus:
         return self._marked(await self._client.get(path_of(environment, "status"), EnvironmentStatus))
-
-    async def endpoints(self, environment: str) -> builtins.list[EndpointStatus]:
-        return await self._client.get(path_of(environment, "endpoints"), list[EndpointStatus])
 
     async def guard_status(self, environment: str) -> EnvironmentStatus:
         return self._marked(await self._client.get(path_of(environment, "records"), EnvironmentStatus))
@@ -114,5 +110,4 @@ class ServerEnvironments:
             queue.put_nowait(status)
 
     def _marked(self, status: EnvironmentStatus) -> EnvironmentStatus:
-        """The status with the server's URL, and with a derived health if the server is too old to state one."""
-        return with_health(replace(status, server=self._client.server.url))
+        return replace(status, server=self._client.server.url)

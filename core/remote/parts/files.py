@@ -8,7 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 from urllib.parse import quote
 
-from core.api.home.backups import BackupFile, LastBackup, RestorePoint, Snapshot, WrittenBackup
+from core.api.home.backups import BackupFile, RestorePoint, Snapshot, WrittenBackup
 from core.api.home.foreground import Outcome
 from core.api.home.printer import Printer
 from core.api.home.prompts import Passphrase
@@ -24,13 +24,10 @@ from core.support.errors import Refusal, Trouble
 
 
 class ServerBackups:
-    """Implements `BackupsApi`."""
+    """The calls of `BackupsApi` that are not in the table."""
 
     def __init__(self, client: Client) -> None:
         self._client = client
-
-    async def last_backup(self, environment: str) -> LastBackup:
-        return await self._client.get(path_of(environment, "last-backup"), LastBackup)
 
     async def directories(self, environment: str) -> Sequence[Location]:
         """No directories, because the server's journal names only directories on the server."""

@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncGenerator, AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncGenerator, AsyncIterator, Sequence
 from contextlib import aclosing, asynccontextmanager
 from dataclasses import asdict
 from typing import Any
 
-from core.api.home.applications import Profile
-from core.api.jobs import JobRequest, JobRun
+from core.api.jobs import JobRequest
 from core.api.logs import LogRecord, LogSource
 from core.api.objects import ClusterRef
-from core.api.status import UsageStatus
 from core.api.terminal import Terminal
 from core.api.views import EtcdView, GatewayView
 from core.kube.rows import PodRow
@@ -74,7 +72,7 @@ class ServerMachines:
 
 
 class ServerApplications:
-    """Implements `ApplicationsApi`."""
+    """The calls of `ApplicationsApi` that are not in the table."""
 
     def __init__(self, client: Client) -> None:
         self._client = client
@@ -97,21 +95,6 @@ class ServerApplications:
         path = path_of(environment, "components", host, "host-logs")
         return _batches(self._client, path, application=application, since=since, tail=tail)
 
-    async def usage(self, environment: str, place: str) -> Sequence[UsageStatus]:
-        component, _, application = place.partition("/")
-        path = path_of(environment, "components", component, "usage")
-        return await self._client.get(path, list[UsageStatus], application=application)
-
-    async def describe(self, environment: str, place: str) -> str:
-        component, _, application = place.partition("/")
-        path = path_of(environment, "components", component, "description")
-        return (await self._client.get(path, dict[str, str], application=application))["text"]
-
-    async def passwords(self, environment: str, place: str) -> Mapping[str, str]:
-        component, _, application = place.partition("/")
-        path = path_of(environment, "components", component, "passwords")
-        return await self._client.get(path, dict[str, str], application=application)
-
     @asynccontextmanager
     async def shell(self, environment: str, place: str) -> AsyncIterator[Terminal]:
         component, _, application = place.partition("/")
@@ -124,20 +107,6 @@ class ServerApplications:
             terminal = SocketTerminal(socket)
             await terminal.started()
             yield terminal
-
-    async def profile(self, environment: str, place: str) -> Profile:
-        component, _, application = place.partition("/")
-        path = path_of(environment, "components", component, "profile")
-        return await self._client.get(path, Profile, application=application)
-
-    async def job_runs(self, environment: str, place: str) -> Sequence[JobRun]:
-        component, _, application = place.partition("/")
-        path = path_of(environment, "components", component, "job-runs")
-        return await self._client.get(path, list[JobRun], application=application)
-
-    async def job_log(self, environment: str, place: str, run: str) -> str:
-        path = path_of(environment, "components", place.partition("/")[0], "job-runs", run, "log")
-        return (await self._client.get(path, dict[str, str]))["text"]
 
     @asynccontextmanager
     async def run(self, environment: str, place: str, request: JobRequest) -> AsyncIterator[Terminal]:

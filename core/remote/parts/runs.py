@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import builtins
 from collections.abc import AsyncGenerator, Collection, Mapping, Sequence
 from contextlib import aclosing
 from dataclasses import replace
@@ -12,8 +11,7 @@ from core.api.home.foreground import Outcome
 from core.api.home.maintenance import Destination, Retention
 from core.api.home.plans import Plan
 from core.api.home.printer import Printer
-from core.api.home.runs import DeployedVersion, PlanStep, Preview, RunRecord
-from core.api.status import DeploymentStatus, ReportLine
+from core.api.home.runs import PlanStep, Preview, RunRecord
 from core.api.team.tasks import StoredPlan
 from core.backend.documents.drafts import refusing_mistakes
 from core.backend.runs.preview import preview_of
@@ -33,7 +31,7 @@ def _action(environment: str, place: str, action: str) -> tuple[str, dict[str, o
 
 
 class ServerRuns:
-    """Implements `RunsApi`."""
+    """The calls of `RunsApi` that are not in the table."""
 
     def __init__(self, client: Client, tasks: Tasks) -> None:
         self._client, self._tasks = client, tasks
@@ -70,9 +68,6 @@ class ServerRuns:
     async def resume(self, environment: str) -> None:
         await self._client.message("POST", path_of(environment, "live-run", "resume"))
 
-    async def list(self, environment: str) -> builtins.list[DeploymentStatus]:
-        return await self._client.get(path_of(environment, "runs"), list[DeploymentStatus])
-
     async def preview(self, environment: str, document: str | None = None) -> Preview:
         if document is None:
             return await self._client.get(path_of(environment, "preview"), Preview)
@@ -95,12 +90,6 @@ class ServerRuns:
         if not 0 < number < 2**53:
             raise NotFound(f"there is no deployment {number} in environment {environment}")
         return await self._client.get(path_of(environment, "runs", number), RunRecord)
-
-    async def component_lines(self, environment: str, component: str) -> Sequence[ReportLine]:
-        return await self._client.get(path_of(environment, "components", component, "report"), list[ReportLine])
-
-    async def versions(self, environment: str, component: str) -> Sequence[DeployedVersion]:
-        return await self._client.get(path_of(environment, "components", component, "versions"), list[DeployedVersion])
 
     async def destroy(self, environment: str) -> None:
         await refuse_guarded(self._client, "destroy", environment)

@@ -93,7 +93,7 @@ class AllEnvironments:
         self._hidden: builtins.list[str] = []
         self.get = router.call(local.get, remote.get)
         self.status = router.call(local.status, remote.status)
-        self.endpoints = router.call(local.endpoints, remote.endpoints)
+        self.endpoints = router.call(local.endpoints, router.from_table("environments.endpoints"))
         self.changes = router.stream(local.changes, remote.changes)
 
     async def list(self) -> builtins.list[EnvironmentStatus]:

@@ -11,7 +11,6 @@ from pathlib import Path
 from core.api.home.artifacts import ArtifactsApi, BundleOptions
 from core.api.home.backups import (
     BackupFile,
-    BackupsApi,
     RehearsedBackup,
     RestorePoint,
     RestoresApi,
@@ -33,16 +32,6 @@ from core.remote.parts.files import ServerFiles
 from core.remote.routing.places import Places, Router
 from core.store.buckets.path import Location
 from core.support.errors import NotFound, Refusal, Trouble
-
-
-class AllBackups:
-    """Implements `BackupsApi`."""
-
-    def __init__(self, router: Router, local: BackupsApi, remote: BackupsApi) -> None:
-        self.last_backup = router.call(local.last_backup, remote.last_backup)
-        self.directories = router.call(local.directories, remote.directories)
-        self.snapshots = router.call(local.snapshots, remote.snapshots)
-        self.verify_snapshot = router.call(local.verify_snapshot, remote.verify_snapshot)
 
 
 class AllTransfer:
@@ -92,10 +81,10 @@ class AllRestores:
     """Implements `RestoresApi`; an environment that neither has is recreated in the home."""
 
     def __init__(
-        self, places: Places, local: RestoresApi, remote: ServerFiles, environments: ServerEnvironments
+        self, places: Places, local: RestoresApi, remote: ServerFiles, environments: ServerEnvironments, client: Client
     ) -> None:
         self._places, self._local, self._remote, self._environments = places, local, remote, environments
-        router = _RestoreRouter(places)
+        router = _RestoreRouter(places, client)
         self.save_draft = local.save_draft
         self.describe_restore = router.call(local.describe_restore, remote.describe_restore)
         self.restore = router.call(local.restore, remote.restore)

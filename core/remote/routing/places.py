@@ -4,9 +4,15 @@ from __future__ import annotations
 
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Coroutine
 from contextlib import AbstractAsyncContextManager, aclosing, asynccontextmanager
+from functools import partial
+from inspect import getmembers, isfunction
+from types import SimpleNamespace
 from typing import Any, ParamSpec, TypeVar, cast
 
 from core.api.objects import CONTEXT
+from core.api.team.calls import CALLS
+from core.remote.client import Client
+from core.remote.parts.calls import perform
 from core.store.store import Store
 from core.support.errors import NotFound
 from core.support.spelling import did_you_mean
@@ -33,11 +39,29 @@ def _environment_of(subject: Any) -> str:
     return subject.partition("/")[0] if isinstance(subject, str) else str(subject.environment)
 
 
+def _returns(method: Callable[..., object]) -> str:
+    return str(method.__annotations__["return"]).partition("[")[0]
+
+
 class Router:
     """Joins a local and a remote method of the same signature into one that chooses by its first argument."""
 
-    def __init__(self, places: Places) -> None:
-        self._places = places
+    def __init__(self, places: Places, client: Client) -> None:
+        self._places, self._client = places, client
+
+    def join(self, part: str, protocol: Callable[..., T], local: T, remote: object) -> T:
+        """A backend's part with every method routed. One that `remote` lacks must be in the table of calls."""
+        kinds: dict[str, Any] = dict.fromkeys(("AsyncIterator", "AsyncGenerator"), self.stream)
+        kinds["AbstractAsyncContextManager"], routed = self.context, SimpleNamespace()
+        for name, declared in getmembers(protocol, isfunction):
+            if not name.startswith("_"):
+                route = kinds.get(_returns(declared), self.call)
+                method = getattr(remote, name, None) or self.from_table(f"{part}.{name}")
+                setattr(routed, name, route(getattr(local, name), method))
+        return cast("T", routed)
+
+    def from_table(self, method: str) -> Callable[..., Coroutine[Any, Any, Any]]:
+        return partial(perform, self._client, CALLS[method])
 
     async def is_local(self, subject: object) -> bool:
         return await self._places.is_local(_environment_of(subject))

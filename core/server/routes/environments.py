@@ -12,7 +12,7 @@ from fastapi import APIRouter, Query, Response
 from core.api.access import Identity
 from core.api.home.versions import ClusterVersions
 from core.api.operations import JournalEntry, JournalQuery, Result
-from core.api.status import EndpointStatus, EnvironmentStatus
+from core.api.status import EnvironmentStatus
 from core.api.team.tasks import Message
 from core.backend.guards import READ_ONLY, read_guardrails
 from core.model.base import Boolean
@@ -102,12 +102,6 @@ async def get_status(request: Viewer) -> EnvironmentStatus:
 async def get_recorded_machines(request: Viewer) -> EnvironmentStatus:
     """Its state and its recorded machines alone, which is all that the check before a live action needs."""
     return await request.backend.guards.status(request.name)
-
-
-@router.get("/environments/{environment}/endpoints")
-async def list_endpoints(request: Viewer) -> list[EndpointStatus]:
-    """The addresses of its applications."""
-    return await request.backend.environments.endpoints(request.name)
 
 
 @router.put("/environments/{environment}/read-only")

@@ -12,7 +12,6 @@ from pydantic import Field
 from starlette.background import BackgroundTask
 
 from core.api.home import orders
-from core.api.home.backups import LastBackup
 from core.api.home.orders import Order
 from core.api.team.errors import InvalidRequest
 from core.api.team.tasks import Message, Task
@@ -177,13 +176,6 @@ def _origin(service: Service, environment: str, file: str) -> str:
             fix = f"it can have only one of the two: `gondolier move {record.name} home` takes that one to another home"
             raise Refusal(f"the server has another environment {record.name}", fix=fix)
     return label.id
-
-
-@router.get("/environments/{environment}/last-backup")
-async def last_backup(request: Member) -> LastBackup:
-    """When the newest backup was written, and the newest snapshot of etcd taken."""
-    request.caller.require("view", request.name)
-    return await request.backend.backups.last_backup(request.name)
 
 
 @router.get("/environments/{environment}/snapshots")

@@ -1,4 +1,4 @@
-"""The jobs of applications: their runs and logs, and a run by hand over a WebSocket.
+"""The run of an application's job or of a command, over a WebSocket.
 
 On the WebSocket, the client's first message is a `JobRequest` as JSON, so that no command stands in a URL. An empty
 message says that the run has started. Then it is as for shells, except that an empty message ends the input, and that
@@ -8,20 +8,18 @@ the server's last text may be a `Failure` as JSON.
 from __future__ import annotations
 
 from contextlib import suppress
-from dataclasses import dataclass
 from typing import Annotated
 
 import msgspec
-from fastapi import APIRouter, Path, Query, WebSocket, WebSocketDisconnect
+from fastapi import APIRouter, Query, WebSocket, WebSocketDisconnect
 from starlette.websockets import WebSocketState
 
-from core.api.home.applications import Profile
-from core.api.jobs import JobRequest, JobRun
+from core.api.jobs import JobRequest
 from core.api.team.errors import failure_of
 from core.api.team.tasks import Message
 from core.server.proxy.forwarding import refuse_socket
 from core.server.routes.machines import Name
-from core.server.routes.requests import EnvironmentRequest, Member, Viewer
+from core.server.routes.requests import EnvironmentRequest, Member
 from core.server.routes.shells import relay
 from core.support.decodable import decodable
 from core.support.errors import Refusal, Trouble
@@ -31,30 +29,6 @@ requests = APIRouter(tags=["machines"])
 
 _COMPONENT = "/environments/{environment}/components/{component}"
 _Application = Annotated[str, Query(max_length=100)]
-_Run = Annotated[str, Path(pattern=r"^[a-z0-9][a-z0-9.-]{0,199}$")]
-
-
-@dataclass(frozen=True, slots=True)
-class JobLog:
-    text: str
-
-
-@requests.get(f"{_COMPONENT}/profile")
-async def read_profile(request: Viewer, component: Name, application: _Application = "") -> Profile:
-    """The declared jobs, ports and data of a pod or a Docker host, its versions, and where a roll-back leads."""
-    return await request.backend.applications.profile(request.name, f"{component}/{application}")
-
-
-@requests.get(f"{_COMPONENT}/job-runs")
-async def list_job_runs(request: Viewer, component: Name, application: _Application = "") -> list[JobRun]:
-    """The last runs of jobs and commands in a pod or on a Docker host, oldest first."""
-    return list(await request.backend.applications.job_runs(request.name, f"{component}/{application}"))
-
-
-@requests.get(f"{_COMPONENT}/job-runs/{{job_run}}/log")
-async def read_job_log(request: Viewer, component: Name, job_run: _Run) -> JobLog:
-    """What a run has printed so far."""
-    return JobLog(await request.backend.applications.job_log(request.name, component, job_run))
 
 
 @requests.get(f"{_COMPONENT}/job")

@@ -12,7 +12,6 @@ from pydantic import Field
 
 from core.api.logs import LogRecord
 from core.api.objects import ClusterRef
-from core.api.status import UsageStatus
 from core.api.views import EtcdView, GatewayView
 from core.kube.client import paths
 from core.kube.rows import PodRow
@@ -43,11 +42,6 @@ class Stopped:
 
 @dataclass(frozen=True, slots=True)
 class Kubeconfig:
-    text: str
-
-
-@dataclass(frozen=True, slots=True)
-class Description:
     text: str
 
 
@@ -98,25 +92,6 @@ async def follow_host_logs(
     return _log(
         request, request.backend.applications.host_logs(request.name, component, application, since=since, tail=tail)
     )
-
-
-@router.get("/components/{component}/usage")
-async def get_usage(request: Viewer, component: Name, application: _Application = "") -> list[UsageStatus]:
-    """The resource usage of a Docker host's containers."""
-    return await request.backend.applications.usage(request.name, f"{component}/{application}")
-
-
-@router.get("/components/{component}/description")
-async def describe_containers(request: Viewer, component: Name, application: _Application = "") -> Description:
-    """The description of a Docker host's containers, without secrets."""
-    return Description(await request.backend.applications.describe(request.name, f"{component}/{application}"))
-
-
-@router.get("/components/{component}/passwords")
-async def read_passwords(request: Member, component: Name, application: _Application = "") -> dict[str, str]:
-    """The generated credentials of a pod or a Docker host, by "APPLICATION/VARIABLE", for those who may deploy."""
-    request.caller.require("deploy", request.name)
-    return await request.backend.applications.passwords(request.name, f"{component}/{application}")
 
 
 @router.get("/machines/{machine}/units/{unit}/logs", **_RECORDS)

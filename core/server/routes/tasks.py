@@ -8,10 +8,9 @@ from contextlib import aclosing
 from dataclasses import replace
 from typing import Annotated, Literal
 
-from fastapi import APIRouter, Header, Path, Response
+from fastapi import APIRouter, Header, Response
 
-from core.api.home.runs import DeployedVersion, RunRecord
-from core.api.status import DeploymentStatus, ReportLine
+from core.api.home.runs import RunRecord
 from core.api.team.tasks import ACTIVE, Message, Task
 from core.engine.events import CostsMeasured, EventsMissed, encode
 from core.engine.run_socket import follow
@@ -98,30 +97,12 @@ async def _report(request: NamedRequest, number: int, after: int) -> AsyncGenera
             return
 
 
-@router.get("/environments/{environment}/runs")
-async def list_runs(request: Viewer) -> list[DeploymentStatus]:
-    """The history of runs, newest first."""
-    return await request.backend.runs.list(request.name)
-
-
 @router.get("/environments/{environment}/runs/{run}")
 async def get_run(request: Viewer, run: Number) -> RunRecord:
     """A run with its document, steps and report."""
     record = await request.backend.runs.record(request.name, run)
     document = await request.service.call(shown_document, request.caller, request.name, record.document)
     return replace(record, document=document or "")
-
-
-@router.get("/environments/{environment}/components/{component}/report")
-async def list_component_lines(request: Viewer, component: Annotated[str, Path(max_length=100)]) -> list[ReportLine]:
-    """The newest report lines about a component from all runs, oldest first."""
-    return list(await request.backend.runs.component_lines(request.name, component))
-
-
-@router.get("/environments/{environment}/components/{component}/versions")
-async def list_versions(request: Viewer, component: Annotated[str, Path(max_length=100)]) -> list[DeployedVersion]:
-    """The last versions of a pod, or of a Docker host's applications, newest first."""
-    return list(await request.backend.runs.versions(request.name, component))
 
 
 @router.get(
