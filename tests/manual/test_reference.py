@@ -6,7 +6,6 @@ import dataclasses
 import re
 
 import pytest
-from pydantic import BaseModel
 
 from core.actions import COMPONENT_ACTIONS
 from core.api.status import (
@@ -22,51 +21,16 @@ from core.api.status import (
 )
 from core.cli.main import main
 from core.model.document import parse
-from core.model.schema.api_server import Api, Oidc
-from core.model.schema.cluster import Etcd, KubernetesCluster
-from core.model.schema.container import Application, ApplicationPort
 from core.model.schema.daemons import Daemons
-from core.model.schema.declaration import Declaration
-from core.model.schema.docker_host import DockerStandaloneHost
-from core.model.schema.machine_settings import MachineFile
-from core.model.schema.manifest import KubernetesManifest
-from core.model.schema.node_groups import ControlPlane, Gateways, NodeGroup, Pool, Workers
-from core.model.schema.pod import KubernetesPod
-from core.model.schema.providers import InventoryMachine, Kubeconfig, Nspawn, OpenStack
-from core.model.schema.registry import Registry
-from core.model.schema.release import HelmRelease
 from core.model.schema.versions import minor_of
 from core.simulator.faults import KINDS
 from tests.kubernetes.lab import document
+from tests.manual import field_tables
 from tests.manual.key_table import BEGIN, END, key_table
 from tests.manual.pages import PAGES, ROOT, row_names, section
 
 KEYS = PAGES["docs/reference/keys.md"]
 DOCUMENT, CLI = "docs/reference/document.md", "docs/reference/cli.md"
-
-_FIELDS: tuple[tuple[str, str, type[BaseModel]], ...] = (
-    ("Environment", "", Declaration),
-    ("KubernetesCluster", "", KubernetesCluster),
-    ("KubernetesCluster", "workers.", Workers),
-    ("KubernetesCluster", "pools[].", Pool),
-    ("KubernetesCluster", "gateways.", Gateways),
-    ("KubernetesCluster", "control_plane.", ControlPlane),
-    ("KubernetesCluster", "registry.", Registry),
-    ("KubernetesCluster", "etcd.", Etcd),
-    ("KubernetesCluster", "api.", Api),
-    ("KubernetesCluster", "api.oidc.", Oidc),
-    ("KubernetesPod", "", KubernetesPod),
-    ("Machine settings", "files[].", MachineFile),
-    ("KubernetesManifest", "", KubernetesManifest),
-    ("HelmRelease", "", HelmRelease),
-    ("Application", "", Application),
-    ("Application", "ports[].", ApplicationPort),
-    ("nspawn", "", Nspawn),
-    ("inventory", "", InventoryMachine),
-    ("openstack", "", OpenStack),
-    ("kubeconfig", "", Kubeconfig),
-)
-"""The section with a model's table (a provider has its own page), the prefix of its rows, and the model."""
 
 _SHAPES: tuple[type, ...] = (
     EnvironmentStatus,
@@ -80,11 +44,6 @@ _SHAPES: tuple[type, ...] = (
     UsageStatus,
 )
 """What `--json` prints; the page lists etcd by its members."""
-
-
-def _reference(title: str) -> str:
-    provider_page = f"docs/reference/providers/{title}.md"
-    return section(provider_page if provider_page in PAGES else DOCUMENT, title)
 
 
 def test_the_table_of_keys_is_the_consoles_own() -> None:
@@ -102,26 +61,14 @@ def test_the_first_document_is_the_one_that_the_real_tests_deploy() -> None:
     assert shown.clusters() == tuple(cluster.model_copy(update=same) for cluster in deployed.clusters())
 
 
-@pytest.mark.parametrize(("title", "prefix", "model"), _FIELDS, ids=lambda part: getattr(part, "__name__", part))
-def test_every_field_of_the_document_has_its_row(title: str, prefix: str, model: type[BaseModel]) -> None:
-    rows = [row.removeprefix(prefix) for row in row_names(_reference(title)) if row.startswith(prefix)]
-    documented = {re.split(r"[.\[]", row)[0] for row in rows}
-    common = NodeGroup.model_fields.keys() if issubclass(model, NodeGroup) else set()
-    assert documented == model.model_fields.keys() - common
-
-
-def test_every_field_of_all_node_groups_is_named() -> None:
-    assert NodeGroup.model_fields.keys() <= set(re.findall(r"`(\w+)`", _reference("Node groups")))
+def test_the_tables_of_fields_are_those_of_the_schema() -> None:
+    for page, text in field_tables.pages().items():
+        assert PAGES[page] == text, "python -m tests.manual.field_tables writes the right ones"
 
 
 def test_every_daemon_has_its_example() -> None:
     page = PAGES["docs/guides/kubernetes-settings.md"]
     assert [name for name in Daemons.model_fields if f"      {name}: {{" not in page] == []
-
-
-def test_every_field_of_a_docker_host_is_named() -> None:
-    named = set(re.findall(r"`(\w+)`", _reference("DockerStandaloneHost")))
-    assert DockerStandaloneHost.model_fields.keys() <= named
 
 
 def test_every_command_has_its_line() -> None:
@@ -139,4 +86,4 @@ def test_every_field_of_the_json_is_named(shape: type) -> None:
 
 
 def test_every_fault_has_its_row() -> None:
-    assert row_names(_reference("simulated")) == list(KINDS)
+    assert row_names(section("docs/reference/providers/simulated.md", "simulated")) == list(KINDS)

@@ -11,9 +11,9 @@ from pydantic import BaseModel
 from pydantic.fields import FieldInfo
 
 from core.model.base import Path
+from core.model.field_help import field_help
 from core.model.schema.machine_settings import Instance
 from core.model.schema.providers import OpenStack
-from tui.documents.field_help import field_help
 
 REQUIRED = "required"
 """The placeholder of an empty required field."""
@@ -67,7 +67,7 @@ def model_entries(model: type[BaseModel], data: Any, path: Path, depth: int) -> 
         earlier_fields[name] = default if inner is None else inner
         placeholder = REQUIRED if info.is_required() else _default_text(default)
         cloud_field = name if model in (OpenStack, Instance) and name in _OFFERED else ""
-        meaning, example = field_help(model, name)
+        meaning, example = field_help(model, name).meaning, field_help(model, name).example
         entry = FormEntry((*path, name), name, "group", depth, meaning, cloud_field=cloud_field, example=example)
         yield from _field_entries(entry, info, inner, placeholder)
 

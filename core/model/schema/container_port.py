@@ -39,18 +39,36 @@ class ApplicationPort(Declared):
     """
 
     port: PortNumber
+    """The port that the program in the container listens on. Example: `8080`."""
     scope: Scope = Field(Scope.INTERNAL, description="one of host, internal, cloud, public")
+    """Who may reach it: its pod or Docker host (host), the cluster (internal), the machines' network (cloud), or
+    everybody (public). Without a firewall, and with `kubeconfig`, cloud is open."""
     protocol: Protocol = Field(Protocol.TCP, description="one of TCP, UDP")
+    """The port's transport protocol."""
     host: OneOrMore[HostName] | None = Field(None, description=_NAMES.format(" or *.example.org"))
+    """DNS names, or wildcards such as `*.example.org`, at which [an Ingress](../guides/workloads.md#host-names)
+    publishes an HTTP port of scope `public`; not on Docker hosts. Example: `shop.example.org`."""
     # These are left out if unset, so that the digests of applications without them are those of earlier releases.
     path: OneOrMore[UrlPath] | None = Field(None, exclude_if=_is_unset, description=_PATHS)
+    """The paths of its host names that the port serves, such as `/api`, with all below them; not with a wildcard.
+    Default: `/`. Example: `/api`."""
     redirect_from: OneOrMore[HostName] | None = Field(None, exclude_if=_is_unset, description=_NAMES.format(""))
+    """Names whose visitors [are sent](../guides/names-and-routes.md#several-names-and-paths) to the first `host`.
+    Example: `www.example.org`."""
     annotations: dict[AnnotationKey, Content] = Field(
         default_factory=dict, exclude_if=_is_unset, description="a mapping of annotation to text"
     )
+    """Annotations of the Ingress of a port with a `host`, such as
+    [cert-manager's](../guides/https.md#your-own-certificate-or-cert-manager) or
+    [nginx's](../guides/names-and-routes.md#nginxs-annotations). Example: `cert-manager.io/cluster-issuer: main`."""
     https_only: Boolean = Field(False, exclude_if=_is_unset, description="true or false")
+    """For a port with a `host`: [redirects HTTP](../guides/https.md#the-redirection), also without `acme`."""
     published: PortNumber | None = Field(None, exclude_if=_is_unset)
+    """[The number outside](../guides/names-and-routes.md#published-numbers), for scope `cloud` or `public` without a
+    `host`. Default: its own if free, else the first free from 1025. Example: `2222`."""
     check: Boolean = Field(True, exclude_if=lambda value: value, description="true or false")
+    """With `false`, the port gets no [requests that check it](../guides/health.md#health), and does not count for the
+    health."""
 
     def __hash__(self) -> int:
         return hash((self.port, self.scope, self.protocol, self.host))

@@ -116,7 +116,9 @@ class Capabilities(Declared):
     """The differences from the capabilities that every container has."""
 
     add: tuple[_Capability, ...] = Field((), description="a list of capabilities, such as [NET_ADMIN]")
+    """What the program may do beyond the usual. Example: `[NET_ADMIN]`."""
     drop: tuple[_Capability, ...] = Field((), description="a list of capabilities, such as [ALL]")
+    """What it may not do. Example: `[ALL]`."""
 
     @model_validator(mode="after")
     def _unambiguous(self) -> Self:

@@ -41,10 +41,17 @@ class Daemons(Declared):
     """
 
     api_server: dict[FlagName, FlagText] = Field(default_factory=dict, description=_FLAGS)
+    """Further flags of kube-apiserver. Example: `max-requests-inflight: 800`."""
     controller_manager: dict[FlagName, FlagText] = Field(default_factory=dict, description=_FLAGS)
+    """Further flags of kube-controller-manager. Example: `terminated-pod-gc-threshold: 500`."""
     scheduler: dict[FlagName, FlagText] = Field(default_factory=dict, description=_FLAGS)
+    """Further flags of kube-scheduler. Example: `v: 2`."""
     kubelet: dict[str, Any] = Field(default_factory=dict, description=_FIELDS)
+    """Further settings of each node's kubelet. Example: `maxPods: 200`."""
     kube_proxy: dict[str, Any] = Field(default_factory=dict, description=_FIELDS)
+    """Further settings of each node's kube-proxy. Example: `mode: nftables`."""
     feature_gates: dict[str, Boolean] = Field(
         default_factory=dict, description="a mapping of feature gates to true or false"
     )
+    """Turns features of Kubernetes on or off in all daemons. Example: `InPlacePodVerticalScalingExclusiveCPUs:
+    true`."""

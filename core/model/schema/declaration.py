@@ -44,21 +44,38 @@ class Declaration(Declared):
     """An environment's document before the check for contradictions."""
 
     environment: EnvironmentName
+    """The environment's name in the tree and in commands. At most 40 characters, starting with a letter. Example:
+    `shop`."""
     # Before the provider, so that a written document that is cut off still has it. None leaves the protection as it is.
     protected: Boolean | None = Field(None, description="true to refuse `destroy` and `abandon`; false ends that")
+    """Whether `destroy` and `abandon` are [refused](../guides/losses.md#protection). Only deploying `protected: false`
+    ends the protection. Default: as last deployed, at first `false`."""
     provider: Provider
+    """[Where it runs](providers/README.md): on this computer (nspawn), your machines (inventory), stand-ins for trying
+    things out (simulated), a cloud (openstack) or an existing cluster (kubeconfig)."""
     bundle: FilePath | None = Field(None, description="the path of a file that `gondolier bundle` has written")
+    """A file from which [a closed network](../guides/closed-networks.md#bundles) gets all programs, images and
+    packages. Example: `~/lab.bundle`."""
     backups: Backups | None = Field(None, description="a mapping with bucket, its credentials and a passphrase")
+    """Has the machines write [scheduled backups](../guides/scheduled-backups.md) of etcd and all volumes to a bucket;
+    not with the provider `kubeconfig`."""
     backup_exemptions: tuple[Line, ...] = Field(
         (), max_length=1000, description="a list of names of data that no backup can have, such as alpha/default/photos"
     )
+    """Names of [data that no backup can have](../guides/backups.md#what-no-backup-has), and that backups may lack.
+    Example: `[alpha/default/photos]`."""
     firewall: Firewall | None = Field(
         default_factory=_default_firewall, description="a mapping with ssh, api, cloud, ports, interfaces; or false"
     )
+    """A [firewall](../guides/firewall.md) that closes all ports except SSH, the API and the public ones; `false` for
+    none. Not with the provider `kubeconfig`. Default: on for an inventory."""
     attachments: Annotated[dict[DocumentPath, Digest], EMPTY_IF_NULL] = Field(
         {}, description="the digest of each path's stored content, as written when the document was saved"
     )
+    """The digests of the [stored content](../guides/manifests.md#what-is-stored) of the files that the document names;
+    saving fills it in. Example: `{}`."""
     components: tuple[Component, ...] = Field((), max_length=2500, description="a list of at most 2500 components")
+    """Clusters, Docker hosts, and what runs on them, with unique names."""
 
     @field_validator("firewall", mode="before")
     @classmethod

@@ -63,10 +63,15 @@ class ImageBuild(Declared):
     """How the user's Docker, Podman or Buildah builds an image from the folder `context`."""
 
     context: _Context = Field(".", description="a folder, relative to the document")
+    """The folder, relative to the document."""
     dockerfile: DocumentPath | None = Field(None, description="a file, relative to `context`")
+    """The file with the instructions, relative to the folder. Default: its `Dockerfile` or `Containerfile`."""
     target: str | None = Field(None, pattern=r"^[A-Za-z][\w.-]{0,127}$", description="the name of a stage")
+    """The stage at which the build ends."""
     args: dict[EnvName, Content] = Field(default_factory=dict, description="a mapping of build argument to text")
+    """Texts for `ARG` instructions; no secrets."""
     platform: Platform | None = Field(None, description="linux/amd64 or linux/arm64")
+    """The architecture to build for. Default: that of your computer."""
 
 
 Build = Annotated[

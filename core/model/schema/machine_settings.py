@@ -111,18 +111,27 @@ class MachineFile(Declared):
     """
 
     path: Annotated[str, AfterValidator(_path)] = Field(description=_PATH)
+    """An absolute path without spaces, and with backslashes only as in a unit's name; missing folders are created.
+    Example: `/etc/multipath.conf`."""
     content: Content | None = None
+    """What the file contains, unless it is a secret. Example: `"blacklist nouveau\n"`."""
     source: DocumentPath | None = Field(None, description="the path of a text file, relative to the document")
+    """Instead of `content`: a text file, relative to the document, which `apply` reads and
+    [stores](../guides/manifests.md#what-is-stored). Example: `files/multipath.conf`."""
     secret: FileSecret | None = Field(None, description=ALLOWED)
+    """Instead of `content`: where it is read from; no plan shows it."""
     mode: str = Field(
         default_factory=lambda fields: "0600" if fields.get("secret") else "0644",
         pattern=r"^0?[0-7]{3}$",
         description='permissions in octal, such as "0755"',
     )
+    """Who may read, write and run the file, in octal. Default: `"0644"`, or `"0600"` for a `secret`."""
     owner: Annotated[
         str, Field(pattern=rf"^{_ACCOUNT}(:{_ACCOUNT})?$"), BeforeValidator(_number_as_text, str | int)
     ] = Field("root", description=_OWNER)
+    """Whom the file belongs to: `USER` or `USER:GROUP`, by name or number. Example: `root:adm`."""
     restarts: tuple[_Unit, ...] = Field((), description="a list of units")
+    """The running units that are restarted when the file changes or goes. Example: `[multipathd]`."""
 
     @model_validator(mode="after")
     def _one_source(self) -> Self:
@@ -163,6 +172,10 @@ class Instance(Declared):
     """The options of a component in a cloud; the provider's options are the defaults."""
 
     flavor: Line | None = Field(None, description="the name of a flavor")
+    """The size of new machines: processors, memory and disk. Example: `m1.medium`."""
     image: Line | None = Field(None, description="the name or id of an image")
+    """The operating system of new machines on OpenStack. Example: `debian-12`."""
     key_pair: Line | None = Field(None, description="the name of a key pair")
+    """A key in OpenStack with which you can log in to the machines, too. Example: `laptop`."""
     availability_zone: Line | None = Field(None, description="the name of an availability zone")
+    """The part of the cloud in which the machines are created. Example: `az1`."""

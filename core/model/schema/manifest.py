@@ -54,18 +54,31 @@ class KubernetesManifest(BaseComponent):
     IN_CLUSTER = True
 
     kind: Literal["KubernetesManifest"] = Field("KubernetesManifest", description="KubernetesManifest")
+    """Your own Kubernetes objects."""
     name: DnsLabel
+    """The component's name, unique in the environment. Example: `web`."""
     cluster: DnsLabel = Field("", description="the name of a KubernetesCluster of this document")
+    """The cluster that it runs in. Example: `alpha`."""
     namespace: DnsLabel | None = Field(None, description=NAMESPACE)
+    """The [namespace](../guides/manifests.md#namespace) of the objects that name none; it is created if it does not
+    exist. Default: that of the pods. Example: `shop`."""
     pod_network: Boolean = Field(False, description="true or false")
+    """Whether it is the [pod network](../guides/pod-networks.md#a-network-of-your-own) of a cluster with `network:
+    none`."""
     wait: Boolean = Field(True, description="true or false")
+    """Whether a deployment waits until its workloads are ready."""
     timeout: Integer = Field(300, ge=1, le=86400, description="a whole number of seconds from 1 to 86400")
+    """Seconds that a wait without progress may take. Example: `600`."""
     files: tuple[DocumentPath, ...] = Field(
         (), description="a list of paths of manifest files, folders or kustomizations, relative to the document"
     )
+    """Paths of [manifest files, folders and kustomizations](../guides/manifests.md#files), which `apply` reads.
+    Example: `[manifests/shop.yaml]`."""
     manifests: Annotated[tuple[_Item, ...], _AS_WRITTEN] = Field(
         (), description="a list of Kubernetes objects, each with apiVersion, kind, metadata.name"
     )
+    """Objects or Lists that are written into the document, or the text of a manifest file. Example: `[{apiVersion: v1,
+    kind: Namespace, metadata: {name: shop}}]`."""
 
     def placed(self, manifest: Object) -> Object:
         """A valid object with the component's namespace added, unless it names its own or its kind has no namespace."""

@@ -20,10 +20,13 @@ class Autoscaled(Declared):
     """A number of replicas that keeps their average use of processors at `cpu` percent of what they request."""
 
     min: Integer = Field(2, ge=1, le=MAX_REPLICAS, description=f"a whole number from 1 to {MAX_REPLICAS}")
+    """The fewest replicas."""
     max: Integer = Field(ge=1, le=MAX_REPLICAS, description=f"a whole number from 1 to {MAX_REPLICAS}")
+    """The most replicas, at least `min`."""
     cpu: Integer = Field(
         70, ge=1, le=10000, description="a percentage of the requested processor time, from 1 to 10000"
     )
+    """The target average CPU utilization, in percent of the applications' requests."""
 
 
 Replicas = Annotated[
@@ -43,16 +46,30 @@ class KubernetesPod(BaseComponent):
     IN_CLUSTER = True
 
     kind: Literal["KubernetesPod"] = Field("KubernetesPod", description="KubernetesPod")
+    """Containers that run together in a cluster."""
     name: DnsLabel
+    """The component's name, unique in the environment. Example: `web`."""
     cluster: DnsLabel = Field("", description="the name of a KubernetesCluster of this document")
+    """The cluster that it runs in; omitted with the provider [kubeconfig](providers/kubeconfig.md), which is the
+    cluster. Example: `alpha`."""
     labels: dict[PodLabelKey, LabelValue] = Field(default_factory=dict, description="a mapping of key to text")
+    """Labels by which selectors find its replicas; `id`, `app.kubernetes.io/managed-by` and `gondolier.io/…` are set
+    automatically. Example: `tier=web, team=shop`."""
     replicas: Replicas = Field(
         2, description=f"a whole number from 0 (a bare pod) to {MAX_REPLICAS}, or a mapping with min, max, cpu"
     )
+    """How many copies run, or a range for [autoscaling](../guides/workloads.md#autoscaling); 0 creates one bare pod,
+    which is neither scaled nor recreated elsewhere. Default: 2, or 1 with a [writable claim or host
+    path](../guides/workloads.md#one-writer-for-a-volume). Example: `{min: 2, max: 6}`."""
     disruption_budget: Boolean = Field(True, description="true or false")
+    """Whether a pod with two or more replicas gets a [disruption budget](../guides/workloads.md#placement)."""
     workload: Workload | None = Field(None, description="one of Deployment, ReplicationController, Pod")
+    """The kind of object that runs the replicas. Default: `Deployment`, or `Pod` with 0 replicas."""
     pool: DnsLabel | None = Field(None, description="the name of a pool", exclude_if=lambda name: not name)
+    """The pool, with a count above 0, on whose machines the replicas run despite its taints. Its claims' [local data
+    moves](../guides/volumes.md) with it. Example: `gpu`."""
     applications: tuple[Application, ...] = Field((), description="a list of applications, each with name, image")
+    """The [containers](#application) to run, with unique names; each port and protocol can be used once in a pod."""
 
     @property
     def min_replicas(self) -> int:

@@ -23,7 +23,9 @@ class MirrorLogin(Declared):
     """The credentials for a mirror of images, or for the source of a chart."""
 
     username: str = Field(min_length=1, max_length=253, description="the user's name")
+    """The account to log in with. Example: `deployer`."""
     password: SecretReference = Field(description=ALLOWED)
+    """Where the password is read from; it is never part of the document."""
 
 
 class Registry(Declared):
@@ -36,11 +38,22 @@ class Registry(Declared):
     host: RegistryHost | None = Field(
         None, description="the registry's host or host:port, without `https://` and without a path"
     )
+    """The host, or host:port, of your own registry, whose certificate is signed by `ca`. Example:
+    `registry.example.org:5000`."""
     mirror: MirrorUrl | None = Field(None, description="the mirror's URL, which begins with `http://` or `https://`")
+    """The URL at which machines look first for every image. A path with `/v2/` in it is put before the images' paths as
+    it is. Example: `https://mirror.example.org`."""
     mirror_login: MirrorLogin | None = Field(None, description="a mapping with username, password")
+    """The `username` and secret `password` that machines send to the mirror for all images; every node keeps them in a
+    file for root."""
     ca: FilePath | None = Field(None, description="the path of a PEM file with the registry's certificate authority")
+    """A file with the certificate authority of `host`, or else of the mirror; only the certificates in it are used.
+    Example: `~/registry-ca.pem`."""
     logins: tuple[Credentials, ...] = Field((), description=LOGINS)
+    """[Logins](../guides/workloads.md#private-images) for the pods of every namespace, each with `server`, `username`
+    and a secret `password`."""
     credentials: Credentials | None = Field(None, description="a mapping with server, username, password")
+    """One such login; in a cluster, only for the service account `default` of the namespace `default`."""
 
     def login_for(self, image: str) -> Credentials | None:
         """The login with the longest path that fits an image, or else `credentials` if they are for its registry."""

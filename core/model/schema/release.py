@@ -33,33 +33,53 @@ class HelmRelease(BaseComponent):
     IN_CLUSTER = True
 
     kind: Literal["HelmRelease"] = Field("HelmRelease", description="HelmRelease")
+    """A Helm chart with its values."""
     name: DnsLabel
+    """The component's name, unique in the environment. Example: `web`."""
     cluster: DnsLabel = Field("", description="the name of a KubernetesCluster of this document")
+    """The cluster that it runs in. Example: `alpha`."""
     chart: Line = Field(
         description="a chart's name in `repository`, `oci://HOST/PATH`, or the path of its folder or archive"
     )
+    """A chart's name in `repository`; `oci://HOST/PATH` without a tag; or the path of a chart's folder or archive,
+    which `apply` reads. Example: `cert-manager`."""
     repository: Annotated[MirrorUrl, BeforeValidator(_no_registry)] | None = Field(
         None, description="the URL of a chart repository, with `https://` or `http://`"
     )
+    """Where a chart that is given by name comes from, with `https://` or `http://`. Example:
+    `https://charts.example.org`."""
     version: str | None = Field(
         None, pattern=_VERSION, description="one version of the chart with three numbers, such as 1.2.3"
     )
+    """The chart's version, and no range; required unless `chart` is a path, which takes none."""
     login: MirrorLogin | None = Field(None, description="`username` and `password` for the repository or registry")
+    """The `username` and secret `password` for a private repository or registry."""
     release: str | None = Field(
         None,
         pattern=rf"^{_LABEL}(\.{_LABEL})*$",
         description="a name of lower-case letters and digits, with `-` or `.` in between; by default the component's",
     )
+    """The name under which Helm lists it; it may have dots, and at most 53 characters. Default: the name. Example:
+    `shop`."""
     namespace: DnsLabel | None = Field(None, description=NAMESPACE)
+    """Where the chart is installed; it is created if it is missing. Default: that of the pods. Example: `shop`."""
     pod_network: Boolean = Field(False, description="true or false")
+    """Whether it is the [pod network](../guides/pod-networks.md#a-network-of-your-own) of a cluster with `network:
+    none`."""
     values_files: tuple[DocumentPath, ...] = Field(
         (), description="a list of paths of files with values, relative to the document"
     )
+    """Paths of files with values, which `apply` reads; later ones override earlier ones. A reference to a secret is
+    refused there. Example: `[values.yaml]`."""
     values: Annotated[dict[str, Any], EMPTY_IF_NULL] = Field(
         {}, description="a mapping of the chart's values; a secret is `{kind: secret, file: PATH}`"
     )
+    """Values that override those of the files; `{kind: secret, file: PATH}` or `{kind: secret, env: VARIABLE}` at any
+    depth is replaced by that secret. Example: `replicaCount: 2`."""
     wait: Boolean = Field(True, description="true or false")
+    """Whether a deployment waits until the release's Deployments, StatefulSets and DaemonSets are ready."""
     timeout: Integer = Field(300, ge=1, le=86400, description="a whole number of seconds from 1 to 86400")
+    """Seconds that a hook, or a wait without progress, may take. Example: `600`."""
 
     def data(self) -> dict[str, Any]:
         return {"values": self.values}

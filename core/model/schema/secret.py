@@ -16,7 +16,9 @@ class SecretReference(Declared):
     """The location of a secret: a file on the operator's computer or an environment variable."""
 
     file: FilePath | None = Field(None, description="the path of the file that holds the secret")
+    """Reads the secret from a file; set either this or env. Example: `~/secrets/registry`."""
     env: EnvName | None = Field(None, description="the name of the environment variable that holds the secret")
+    """Reads the secret from a variable; set either this or file. Example: `REGISTRY_PASSWORD`."""
 
     @model_validator(mode="after")
     def _one_place(self) -> Self:
@@ -29,5 +31,8 @@ class Credentials(Declared):
     """The credentials for a registry."""
 
     server: str = Field(min_length=1, max_length=253, description="the registry's host, such as gcr.io")
+    """The registry that this login is for."""
     username: str = Field(min_length=1, max_length=253, description="the user's name")
+    """The account to log in with. Example: `deployer`."""
     password: SecretReference = Field(description=ALLOWED)
+    """Where the password is read from; it is never part of the document."""

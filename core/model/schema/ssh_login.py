@@ -28,16 +28,25 @@ class SshLogin(Declared):
     """
 
     address: Host
+    """Where SSH connects to: an IP address or a host name. Example: `192.0.2.10`."""
     ssh_config: Boolean = Field(False, description="true to use the address's entry in ~/.ssh/config")
+    """Whether `address` is a host in your `~/.ssh/config`, whose entry fills the other fields."""
     port: PortNumber | None = Field(
         default_factory=lambda fields: None if fields.get("ssh_config") else 22,
         description="a whole number from 1 to 65535",
     )
+    """The port of the machine's SSH server. Example: `2222`."""
     user: Line | None = Field(default_factory=root_unless_configured, description="the name of the user for the login")
+    """The account that SSH logs in to. Example: `debian`."""
     key_file: FilePath | None = Field(None, description="the path of the private key for the login")
+    """Your private SSH key; required without `agent` and `ssh_config`. Example: `~/.ssh/id_ed25519`."""
     passphrase: SecretReference | None = Field(None, description=ALLOWED)
+    """Where the passphrase of an encrypted key_file is read from."""
     agent: Boolean = Field(False, description="true to log in with the keys of the SSH agent")
+    """Whether to log in with the keys of your SSH agent."""
     host_key: HostKey
+    """The machine's public host key, as in `/etc/ssh/ssh_host_ed25519_key.pub` or as `ssh-keyscan` prints it; with
+    another, the login is refused."""
 
     @property
     def sudo_secret(self) -> SecretReference | None:

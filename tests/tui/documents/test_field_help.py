@@ -16,7 +16,6 @@ from tests.tui.documents.forms import about, entry, go_to, opened
 from tests.tui.fakes.documents import SAMPLE
 from tui.documents.document_form import DocumentForm
 from tui.documents.document_lines import about_lines
-from tui.documents.field_help import field_help, read_help
 from tui.documents.form_entries import item_of, model_entries, models_of, unwrap
 from tui.widgets.glyphs import UNICODE
 from tui.widgets.text import plain, width_of
@@ -47,11 +46,6 @@ def test_every_field_has_a_meaning_and_a_valid_example_in_full(model: type[BaseM
             (form := DocumentForm("{}")).set(field, field.example)
             adapter: TypeAdapter[Any] = TypeAdapter(model.model_fields[field.title].rebuild_annotation())
             adapter.validate_python(form.at(field.path))
-
-
-def test_no_help_is_left_without_its_field() -> None:
-    used = {field_help(model, name).meaning for model in MODELS for name in model.model_fields}
-    assert {texts[0] for table in read_help().values() for texts in table.values()} <= used
 
 
 @pytest.mark.parametrize(

@@ -22,6 +22,8 @@ class _Named(Declared):
     """A separate base class, so that the name comes before the login's fields."""
 
     name: DnsLabel | None = None
+    """What messages and `jump` call this machine; within the environment, it gets the name of its node. Default: the
+    address. Example: `rack-1`."""
 
 
 class InventoryMachine(SshLogin, _Named):
@@ -36,13 +38,22 @@ class InventoryMachine(SshLogin, _Named):
     user: Line | None = Field(
         default_factory=root_unless_configured, description="the name of a user who may become root"
     )
+    """The account that SSH logs in to; one other than root needs `sudo`. Example: `debian`."""
     sudo_password: SecretReference | None = Field(None, description=ALLOWED)
+    """Where the password is read from if sudo asks for one."""
     roles: tuple[Literal["control-plane", "worker", "gateway", "docker-host", "jump"], ...] = Field(
         (), description="a list of control-plane, worker, gateway, docker-host, jump"
     )
+    """What this machine may become; a machine with only `jump` does not become a node. Default: any role. Example:
+    `[worker, gateway]`."""
     jump: Line | None = Field(None, description="the name of another machine of the inventory")
+    """The jump host through which SSH reaches this machine. Example: `rack-1`."""
     node_address: Address | None = None
+    """Its [address in the cluster](#addresses), at which the other machines reach it. Default: `address`. Example:
+    `10.0.0.11`."""
     wireguard_address: Address | None = None
+    """Where the other machines reach its WireGuard, if it is [behind
+    NAT](../../guides/wireguard.md#machines-behind-nat). Default: the node address. Example: `203.0.113.7`."""
 
     @property
     def sudo_secret(self) -> SecretReference | None:
@@ -67,6 +78,7 @@ class Inventory(ProviderModel):
     machines: NonEmpty[InventoryMachine] = Field(
         description="a list of at least one machine, each with address, key_file, host_key"
     )
+    """Your existing machines, which Gondolier reaches by SSH."""
 
     @property
     def logins(self) -> Mapping[Path, InventoryMachine]:

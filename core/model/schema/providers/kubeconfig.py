@@ -33,14 +33,25 @@ class Kubeconfig(ProviderModel):
 
     kind: Literal["kubeconfig"] = Field("kubeconfig", description="kubeconfig")
     context: Line = Field(description="the name of a context in the kubeconfig")
+    """The context in the kubeconfig: the cluster to deploy to, and your login to it. Example: `staging`."""
     kubeconfig: FilePath | None = Field(
         None, description="the path of a kubeconfig: absolute, or beginning with `~/`; by default, the one of kubectl"
     )
+    """The file that has the context. Default: the files in `$KUBECONFIG`, or `~/.kube/config`. Example:
+    `~/.kube/staging`."""
     namespace: DnsLabel | None = None
+    """Where the environment's objects go; without it, the context's namespace. Default: the context's namespace, or
+    `default`. Example: `shop`."""
     create_namespace: Boolean = Field(False, description="true or false")
+    """Whether a missing namespace is created; it is then deleted with the environment, unless others have workloads or
+    Services in it."""
     publish: PublicService = Field("LoadBalancer", description="one of LoadBalancer, NodePort")
+    """The type of Service for public ports."""
     dns_domain: DnsName = "cluster.local"
+    """The cluster's domain, which [applications' names](../../guides/names-and-routes.md#between-applications) need."""
     registry_logins: tuple[Credentials, ...] = Field((), description=LOGINS)
+    """The [logins](../../guides/workloads.md#private-images) with which pods pull private images, each with `server`,
+    `username` and `password`."""
 
     @property
     def namespace_of_pods(self) -> str:

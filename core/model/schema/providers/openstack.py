@@ -42,29 +42,63 @@ class OpenStack(ProviderModel):
 
     kind: Literal["openstack"] = Field("openstack", description="openstack")
     cloud: Line = Field(description="the name of a cloud in clouds.yaml, or envvars for the OS_* variables")
+    """The cloud and your login to it: an entry of clouds.yaml, or `envvars`. Example: `mycloud`."""
     region: Line | None = Field(None, description="the name of a region")
+    """Where everything is created, if the cloud has several regions. Default: the cloud's. Example: `RegionOne`."""
     project: Line | None = Field(None, description="the name of a project, where it is not the one of clouds.yaml")
+    """The project that owns the machines, in the entry's domain; not with an application credential, which belongs to
+    one project. Default: the cloud's. Example: `shop`."""
     network: Line | None = Field(None, description="the name or id of a network")
+    """An existing network, by name or id, which is never changed. Of several IPv4 subnets, that with the range `subnet`
+    is used, or else the first. Default: a new network. Example: `private`."""
     subnet: Subnet = "10.76.0.0/24"
+    """The addresses of the network that is created: a private IPv4 network of /24 or larger."""
     router: Line | None = Field(None, description="the name or id of a router")
+    """An existing router for the new network, by name or id; it only gets an interface there, until `destroy`. Default:
+    a new router. Example: `router1`."""
     nameservers: tuple[Address, ...] = Field((), description="a list of IPv4 addresses of DNS servers, as [192.0.2.53]")
+    """DNS servers for the new network; needed in a cloud whose DHCP offers no resolver. Default: the cloud's."""
     external_network: Line | None = Field(None, description="the name or id of the network of floating addresses")
+    """The network of the floating addresses, by name or id; needed if the cloud has several. Default: the only one.
+    Example: `public`."""
     access: tuple[Network, ...] = Field((), description="a list of IPv4 networks, as [203.0.113.7/32]")
+    """The IPv4 networks that may reach SSH and the Kubernetes API; include your own address. `0.0.0.0/0` allows
+    everybody. Default: required with machines."""
     public_access: NonEmpty[Network] = Field(
         ("0.0.0.0/0",), description="a list of at least one IPv4 network, as [0.0.0.0/0]"
     )
+    """IPv4 networks with access to ports of scope `public`. Default: `[0.0.0.0/0]`."""
     reach: Reach = Field("floating", description="one of floating, gateway, bastion, direct")
+    """[How SSH gets to machines](#access-to-the-machines): by their floating addresses, through a gateway or your
+    bastion, or directly."""
     bastion: Bastion | None = Field(None, description="a mapping with address, key_file, host_key")
+    """Your own jump host, for `reach: bastion`, with the fields for the login of an [inventory's](inventory.md)
+    machine."""
     user: LoginName = "root"
+    """The account that SSH logs in to; one other than root is created in the group `users`, with `sudo` and without a
+    password. Example: `ops`."""
     flavor: Line | None = Field(None, description="the name of a flavor")
+    """The size of new machines, by name or id: at least 1 vCPU, 1024 MiB of memory and 10 GiB of disk. Default: from
+    the component's `instance`. Example: `m1.medium`."""
     image: Line | None = Field(None, description="the name or id of an image")
+    """The operating system of new machines, by name or id; of several images with one name, the newest is used.
+    Default: from the component's `instance`. Example: `debian-12`."""
     key_pair: Line | None = Field(None, description="the name of a key pair")
+    """A key pair of OpenStack with which you can log in as `user`, too. Example: `laptop`."""
     availability_zone: Line | None = Field(None, description="the name of an availability zone")
+    """The part of the cloud in which the machines are created. Default: the cloud's choice. Example: `az1`."""
     spread_zones: tuple[Line, ...] = Field((), description="a list of names of availability zones, as [az1, az2]")
+    """Zones across which Docker hosts and each cluster's machines are distributed, in the order in which etcd's voting
+    members are chosen."""
     anti_affinity: Literal["soft", "hard", "none"] = Field("soft", description="one of soft, hard, none")
+    """Whether a component's machines are kept on different hypervisors: if possible (soft), always (hard), or not."""
     boot_volume: Integer | None = Field(None, ge=10, le=16384, description="a whole number of GiB from 10 to 16384")
+    """Boots each machine from a volume of this many GiB, which is deleted with it. Example: `40`."""
     volume_type: Line | None = Field(None, description="the name of a volume type")
+    """The kind of storage for boot volumes. Default: the cloud's. Example: `ssd`."""
     load_balancer_provider: Line | None = Field(None, description="the name of a provider of Octavia, as ovn")
+    """The provider of Octavia for [`addons.octavia`](#volumes-and-load-balancers), from `openstack loadbalancer
+    provider list`. Default: `amphora`."""
 
     @property
     def public_networks(self) -> tuple[str, ...]:
