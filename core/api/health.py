@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from dataclasses import replace
 
@@ -159,9 +158,8 @@ def failing_gateways(cluster: ComponentStatus) -> list[NodeStatus]:
     serving = next((condition for condition in cluster.conditions if condition.type == "GatewaysServing"), None)
     if serving is None or serving.status == "True":
         return []
-    named = set(re.findall(r"[\w-]+", serving.message))
     gateways = [node for node in cluster.nodes if node.is_gateway]
-    return [node for node in gateways if not node.ready or node.name in named or len(gateways) == 1]
+    return [node for node in gateways if not node.ready or node.name in serving.machines or len(gateways) == 1]
 
 
 def _with_reachability(component: ComponentStatus, cluster: ComponentStatus | None) -> ComponentStatus:

@@ -23,12 +23,13 @@ SERVED, PODS_CONNECTED = "Served", "PodsConnected"
 
 @dataclass(frozen=True, slots=True)
 class ConditionStatus:
-    """A condition, with a one-word reason and a message."""
+    """A condition, with a one-word reason and a message. `machines` are those that fail it, where it knows them."""
 
     type: str
     status: Truth
     reason: str = ""
     message: str = ""
+    machines: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -14,6 +14,7 @@ import click
 
 from core.api.status import strip_name
 from core.support.cleaning import clean_line, clean_text
+from core.support.columns import aligned
 
 if TYPE_CHECKING:
     from core.api.home.events import Cost
@@ -105,8 +106,4 @@ def clock(seconds: float) -> str:
 
 def columns(rows: Sequence[Sequence[str]]) -> list[str]:
     """Rows as lines with aligned columns; the first row is the header."""
-    if not rows:
-        return []
-    rows = [[clean_line(cell) for cell in row] for row in rows]
-    widths = [max(len(row[index]) for row in rows) for index in range(len(rows[0]))]
-    return ["  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip() for row in rows]
+    return aligned([[clean_line(cell) for cell in row] for row in rows])

@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterable, Iterator
 
+from core.agent.common.quantities import size_text
 from core.engine.report_context import add_report_line
 
 INTERVAL = 10.0
@@ -32,8 +33,8 @@ class Meter:
         seconds = self._clock() - self._reported[0]
         if seconds >= INTERVAL:
             rate = (self._done - self._reported[1]) * 8 / 1e6 / seconds
-            total = f" of {self._total / 1e6:.0f}" if self._total else ""
-            add_report_line(f"{self._title}: {self._done / 1e6:.0f}{total} MB at {rate:.1f} Mbit/s{self._remark()}")
+            total = f" of {size_text(self._total)}" if self._total else ""
+            add_report_line(f"{self._title}: {size_text(self._done)}{total} at {rate:.1f} Mbit/s{self._remark()}")
             self._reported = self._clock(), self._done
 
     def counting(self, chunks: Iterable[bytes]) -> Iterator[bytes]:

@@ -7,6 +7,7 @@ from collections.abc import Awaitable, Iterable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from core.agent.common.quantities import size_text
 from core.api.home.maintenance import Retention
 from core.api.home.printer import Printer
 from core.api.status import NOTICES, ComponentStatus, ConditionStatus, EnvironmentStatus
@@ -103,7 +104,7 @@ class MaintenanceSession:
         awaited = restore.snapshot if (restore := pending_restore(cluster)) else ""
         removed = prune_snapshots(cluster, count=self.retention.count, days=self.retention.days, exclude=awaited)
         older = f"; {len(removed)} old {'one' if len(removed) == 1 else 'ones'} deleted" if removed else ""
-        return f"snapshot of etcd: {snapshot}, {snapshot.stat().st_size / 1e6:.1f} MB{older}"
+        return f"snapshot of etcd: {snapshot}, {size_text(snapshot.stat().st_size)}{older}"
 
 
 async def _attempt(component: str, part: Awaitable[str]) -> MaintenanceResult:

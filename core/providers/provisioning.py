@@ -7,6 +7,7 @@ import time
 from collections.abc import Callable, Sequence
 from functools import partial
 
+from core.agent.common.quantities import size_text
 from core.engine.step import Change, Report, Step
 from core.machines.facts import gather_host
 from core.machines.gauges import APT, run_watched
@@ -136,5 +137,5 @@ def check_host(name: str, facts: HostFacts, now: float) -> None:
         raise Refusal(f"the clock differs from ours by {skew:.0f} s", where=name, fix="set up NTP on the machine")
     if facts.free_root < MIN_FREE_SPACE:
         raise Refusal(
-            f"only {facts.free_root // 1024**2} MiB are free on /", where=name, fix="free some space: 2 GiB are needed"
+            f"only {size_text(facts.free_root)} are free on /", where=name, fix="free some space: 2 GiB are needed"
         )

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from urllib.parse import urlsplit
 
-from core.model.parsing.encoding import EncodingError, decode_text
+from core.model.parsing.encoding import EncodingError, decode_stored
 from core.model.schema.secret import SecretReference
 from core.store.surroundings import read_named_file, read_named_variable
 from core.support.errors import Refusal
@@ -28,7 +28,7 @@ def secret_text(data: bytes, source: str) -> str:
     """The text of a secret that has been read. Raises `Refusal` as `read_secret` does."""
     # The source is in the middle of the message, because reports would hide "password: …" as a secret.
     try:
-        text = decode_text(data).rstrip("\n")
+        text = decode_stored(data).rstrip("\n")
     except EncodingError as error:
         raise Refusal(f"the secret in {source} cannot be read: {error.found}", fix=error.fix) from None
     if not text.strip():

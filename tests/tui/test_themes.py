@@ -175,7 +175,7 @@ async def test_a_theme_is_found_by_its_name_not_its_file_name(tmp_path: Path) ->
         assert (app.theme, getattr(app.main.query_one("#notice"), "text", "")) == ("mine", "")
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", ["utf-8-sig"])
 @pytest.mark.parametrize("end", ["\n", "\r\n"])
 def test_themes_are_read_in_any_encoding_and_with_any_line_endings(encoding: str, end: str, tmp_path: Path) -> None:
     text = (DIRECTORY / "lagoon.toml").read_text(encoding="utf-8")

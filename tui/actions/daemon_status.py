@@ -7,6 +7,7 @@ from datetime import datetime
 
 from core.agent.common.quantities import memory_text
 from core.api.views import EtcdView, GatewayView, MemberView, ProxyView
+from core.support.columns import aligned
 from tui.widgets.table_columns import short_age
 
 Cells = Sequence[str]
@@ -115,10 +116,7 @@ def _columns(header: Cells, rows: Sequence[Cells]) -> list[str]:
     if not rows:
         return ["  none"]
     columns = [column for column in range(len(header)) if any(row[column] for row in rows)]
-    widths = {column: max(len(row[column]) for row in (header, *rows)) for column in columns}
-    return [
-        "  " + "  ".join(row[column].ljust(widths[column]) for column in columns).rstrip() for row in (header, *rows)
-    ]
+    return [f"  {line}" for line in aligned([[row[column] for column in columns] for row in (header, *rows)])]
 
 
 def _clock(moment: float) -> str:

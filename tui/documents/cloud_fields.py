@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from core.agent.common.quantities import size_text
 from core.api.home.choices import CloudChoices, Flavor, Image, Quota, matches
 from tui.documents.document_form import DocumentForm
 from tui.documents.form_entries import FormEntry
@@ -113,7 +114,7 @@ def _flavor(flavor: Flavor, volume: int | None) -> CloudOption:
 def _image(image: Image) -> CloudOption:
     properties = dict(image.properties)
     system = " ".join(properties[key] for key in ("os_distro", "os_version", "architecture") if key in properties)
-    size = f"{image.size / _GIB:.1f} GiB" if image.size else ""
+    size = size_text(image.size) if image.size else ""
     min_disk = f"needs {image.min_disk} GiB of disk" if image.min_disk else ""
     return CloudOption(
         image.name, "  ".join(part for part in (system, size, min_disk) if part), properties=image.properties

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from core.agent.common.quantities import size_text
 from core.api.home.backups import BackupFile, Snapshot
 from core.api.local.files import Location
 from core.api.team.interface import SNAPSHOT_PREFIX
@@ -78,7 +79,7 @@ def backups_table() -> Table[Row[SavedState]]:
 
 
 def _size(size: int | None) -> str:
-    return "" if size is None else f"{size / 1e6:.1f} MB" if size >= 1e5 else f"{size / 1e3:.0f} kB"
+    return "" if size is None else size_text(size)
 
 
 def describe_saved(saved: SavedState) -> list[str]:

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from core.api.live.access import AccessRules
 from core.api.objects import ClusterRef, Kind, Right
+from core.support.columns import aligned
 from tui.main.base_screen import BaseScreen
 from tui.state.command_parser import CommandError
 from tui.widgets.messages import Notice
@@ -61,8 +62,7 @@ def _find_kind(kinds: Sequence[Kind], name: str) -> Kind:
 
 def rules_text(access: AccessRules) -> str:
     """The rules as lines: the resource, then its verbs."""
-    width = max((len(rule.resource) for rule in access.rules), default=0)
-    lines = [f"{rule.resource.ljust(width)}  {rule.allowed}" for rule in access.rules] or ["nothing"]
+    lines = aligned([(rule.resource, rule.allowed) for rule in access.rules]) or ["nothing"]
     if access.incomplete:
         lines = [f"More may be allowed: {access.incomplete}", "", *lines]
     return "\n".join(lines)

@@ -8,6 +8,7 @@ from typing import Literal, get_args
 
 from rich.style import Style
 
+from core.support import columns
 from core.support.lazy_dataclasses import dataclass
 from tui.widgets.cells import cells, cut, wrap_words
 
@@ -173,5 +174,4 @@ def _pad(text: str, width: int) -> str:
 
 def aligned(rows: Sequence[Sequence[str]]) -> list[str]:
     """Rows of short texts as lines whose columns line up."""
-    widths = [max(map(cells, column)) for column in zip(*rows, strict=True)]
-    return ["  ".join(map(_pad, row, widths)).rstrip() for row in rows]
+    return columns.aligned(rows, cells)

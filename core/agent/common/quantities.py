@@ -1,4 +1,4 @@
-"""Parses and formats Kubernetes quantities, such as "250m" and "1.5Gi"."""
+"""Parses and formats Kubernetes quantities, such as "250m" and "1.5Gi", and formats sizes."""
 
 from __future__ import annotations
 
@@ -46,6 +46,15 @@ def memory_text(size: float) -> str:
             return f"{round(size, 1 if unit == 'Gi' and size < 10 else 0):g}{unit}"
         size /= 1024
     return f"{size:.1f}Ti"
+
+
+def size_text(size: float) -> str:
+    """Format the bytes of a file, a disk or a transfer: "40 kB", "1.5 GB"."""
+    for unit in ("bytes", "kB", "MB", "GB"):
+        if size < 999.5:
+            return f"{round(max(size, 0), 1 if size < 100 and unit != 'kB' else 0):g} {unit}"
+        size /= 1000
+    return f"{size:.1f} TB"
 
 
 def _split(text: str) -> tuple[str, str]:

@@ -12,6 +12,7 @@ from contextlib import suppress
 from itertools import islice
 from pathlib import Path
 
+from core.agent.common.quantities import size_text
 from core.agent.rehearsals.jobs import CLEANUP, NAME, RUNTIME, UNIT, Obstacle
 
 FOLDER = f".{NAME}"
@@ -71,8 +72,8 @@ def require_room(needs: Mapping[Path, int]) -> None:
         disk = os.statvfs(folder)
         free, reserve = disk.f_bavail * disk.f_frsize, disk.f_blocks * disk.f_frsize // 5
         if free - needed < reserve:
-            sizes = f"it has {megabytes(free)} free, of which {megabytes(reserve)} must stay"
-            raise Obstacle(f"the disk of {folder} has no room for a copy of {megabytes(needed)}: {sizes}")
+            sizes = f"it has {size_text(free)} free, of which {size_text(reserve)} must stay"
+            raise Obstacle(f"the disk of {folder} has no room for a copy of {size_text(needed)}: {sizes}")
 
 
 def require_reserves(folders: Iterable[Path]) -> None:
@@ -89,7 +90,7 @@ def spare_memory() -> int:
     """The bytes that copies may use. Raises `Obstacle` if they are too few for any."""
     available = _available_memory()
     if available - _RESERVE < _LEAST_MEMORY:
-        sizes = f"{megabytes(available)} are available, of which {megabytes(_RESERVE)} must stay"
+        sizes = f"{size_text(available)} are available, of which {size_text(_RESERVE)} must stay"
         raise Obstacle(f"the machine has no memory for a copy: {sizes}")
     return available - _RESERVE
 
@@ -97,10 +98,6 @@ def spare_memory() -> int:
 def _available_memory() -> int:
     lines = Path("/proc/meminfo").read_text(encoding="utf-8").splitlines()
     return next(int(line.split()[1]) * 1024 for line in lines if line.startswith("MemAvailable:"))
-
-
-def megabytes(size: float) -> str:
-    return f"{size / 1e6:,.0f} MB"
 
 
 def unpack(chunks: Iterable[bytes], directory: Path, name: str) -> None:

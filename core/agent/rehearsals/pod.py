@@ -17,8 +17,9 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from core.agent.common.quantities import size_text
 from core.agent.common.records import JSON
-from core.agent.rehearsals.copies import FOLDER, megabytes, run
+from core.agent.rehearsals.copies import FOLDER, run
 from core.agent.rehearsals.jobs import RUNTIME, Container, Obstacle
 from core.agent.rehearsals.probes import failure, ports_of, probes_of
 from core.agent.rehearsals.spec import (
@@ -283,7 +284,7 @@ class Copy:
     def _ending(self) -> str:
         if (status := self._process.returncode) != _KILLED:
             return f"it ended with status {status}"
-        return f"it was killed, probably for its memory; the machine can spare {megabytes(self._memory)}"
+        return f"it was killed, probably for its memory; the machine can spare {size_text(self._memory)}"
 
     def _execute(self, command: Sequence[str], timeout: float) -> str:
         words = (*_RUNC, "exec", self._id, *command)

@@ -12,6 +12,7 @@ from collections.abc import Collection, Iterator
 from functools import partial
 from pathlib import Path
 
+from core.agent.common.quantities import size_text
 from core.api.local.images.builders import Output
 from core.api.local.images.reading import UNBUILT, read_image
 from core.model.attachments.paths import Attachment, NamedPath, named_paths
@@ -186,7 +187,7 @@ class _Reader:
     def _counted(self, content: bytes) -> bytes:
         self._size += len(content)
         if self._size > MAX_BYTES:
-            raise Refusal(f"which has more than {MAX_BYTES // 10**6} MB", fix=f"at most {MAX_BYTES // 10**6} MB")
+            raise Refusal(f"which has more than {size_text(MAX_BYTES)}", fix=f"at most {size_text(MAX_BYTES)}")
         return content
 
 

@@ -13,7 +13,6 @@ from core.model.parsing.yaml_nodes import MAX_LENGTH
 from core.store.export_file import NAME as EXPORT
 from core.support.errors import Refusal, Trouble
 
-_MARKS = {codecs.BOM_UTF8: "utf-8", codecs.BOM_UTF16_LE: "utf-16-le", codecs.BOM_UTF16_BE: "utf-16-be", b"": "utf-8"}
 _LONGEST_LISTING = 64 * 1024**2
 
 
@@ -52,13 +51,13 @@ def write_document(text: str, path: Path) -> Path:
 
 
 def replace_document(before: str, text: str, path: Path) -> None:
-    """Replace a file's text at once, in its encoding and with its line ends. Raises `Refusal` unless it is `before`."""
+    """Replace a file's text at once, with its byte-order mark and its line ends. Raises `Refusal` unless it is `before`."""
     content = (target := path.resolve()).read_bytes()
     if decode_text(content) != before:
         raise Refusal("it was changed meanwhile", where=str(path), fix="nothing was written; try again")
-    mark, encoding = next(pair for pair in _MARKS.items() if content.startswith(pair[0]))
-    line_end = "\r\n" if "\r\n".encode(encoding) in content else "\n"
+    mark = codecs.BOM_UTF8 * content.startswith(codecs.BOM_UTF8)
+    line_end = "\r\n" if b"\r\n" in content else "\n"
     with tempfile.TemporaryDirectory(dir=target.parent) as folder:
-        (new := Path(folder, target.name)).write_bytes(mark + text.replace("\n", line_end).encode(encoding))
+        (new := Path(folder, target.name)).write_bytes(mark + text.replace("\n", line_end).encode())
         shutil.copymode(target, new)
         new.replace(target)

@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from ipaddress import IPv4Network
 
+from core.agent.common.quantities import size_text
 from core.backend.proposals.addresses import NodeAddress, closest, free_ranges, is_private, node_addresses
 from core.backend.proposals.destinations import Contact
 from core.backend.proposals.document import Site
@@ -205,7 +206,7 @@ def _default_pod_cidr(network: str) -> str:
 
 def _describe(machine: Machine) -> Iterator[str]:
     facts, user, fields = machine.facts, machine.login.connection.access.user, machine.login.fields
-    sizes = f"{facts.memory / _GIB:.1f} GiB of memory, {facts.free_var_lib / _GIB:.0f} GiB of free disk"
+    sizes = f"{facts.memory / _GIB:.1f} GiB of memory, {size_text(facts.free_var_lib)} of free disk"
     yield f"{facts.system.capitalize()}, {facts.arch}, {counted(facts.processors, 'processor')}, {sizes}"
     key = fields.get("key_file") or ("the SSH agent" if "agent" in fields else "~/.ssh/config")
     sudo = "" if user == "root" else f"; sudo works {'with' if 'sudo_password' in fields else 'without'} a password"

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from core.agent.common.quantities import size_text
 from core.api.team.interface import SNAPSHOT_PREFIX
 from core.cli.backups.locations import LocationType
 from core.cli.backups.passphrase import passphrase_option, passphrase_source, read_passphrase
@@ -93,7 +94,7 @@ def backups(
 
 
 def _row(backup: BackupFile, verify: bool) -> tuple[str, ...]:
-    size, state = f"{backup.size / 1e6:.1f} MB", "failed" if backup.problem else "verified" if verify else "unverified"
+    size, state = size_text(backup.size), "failed" if backup.problem else "verified" if verify else "unverified"
     if (label := backup.label) is None:
         return str(backup.path), "?", "?", size, "?", "?", state, "?"
     timestamp = time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(label.time))

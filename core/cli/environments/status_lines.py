@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from core.agent.common.periods import age_text
+from core.agent.common.quantities import size_text
 from core.api.data_ages import age_of_copy, data_title
 from core.api.health import impact_text
 from core.api.status import (
@@ -90,5 +91,5 @@ def usage_lines(usages: Iterable[UsageStatus]) -> list[str]:
 
 
 def _usage(usage: UsageStatus) -> list[str]:
-    amounts = [f"{number / 1e6:.1f} MB" for number in (usage.memory, usage.memory_limit, usage.received, usage.sent)]
+    amounts = [size_text(number) for number in (usage.memory, usage.memory_limit, usage.received, usage.sent)]
     return [usage.application, f"{usage.cpu:.2f}", *amounts, str(usage.processes)]

@@ -28,7 +28,7 @@ AUDIT_LIMITS = {
     "audit-log-maxage": "30",
     "audit-log-compress": "true",
 }
-"""The size of a log file in megabytes, and the number and age in days of rotated files."""
+"""The size of a log file in size_text, and the number and age in days of rotated files."""
 
 _RESERVED_PREFIXES = ("system:", "gondolier:")
 """Prefixes of the users and groups to which the cluster's own RBAC rules grant access."""

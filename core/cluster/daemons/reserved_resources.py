@@ -7,7 +7,7 @@ from core.cluster.spec.layout import Node
 from core.machines.state import DesiredState, File
 
 _HALF_GIB = 2**29
-"""Memory is rounded to this size, because each kernel reports a few megabytes more or less."""
+"""Memory is rounded to this size, because each kernel reports a few size_text more or less."""
 
 Amounts = tuple[int, int]
 """Millicores, and MiB of memory."""

@@ -16,6 +16,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import IO
 
+from core.agent.common.quantities import size_text
 from core.cluster.acme_records import copy_to_home
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.etcd import etcdctl
@@ -54,7 +55,7 @@ class SnapshotStatus:
     size: int
 
     def __str__(self) -> str:
-        return f"revision {self.revision}, {self.keys} keys, {self.size / 1e6:.1f} MB"
+        return f"revision {self.revision}, {self.keys} keys, {size_text(self.size)}"
 
 
 async def take_snapshot(context: ClusterContext, report: Report) -> Path:

@@ -270,17 +270,12 @@ async def _check_gateways(context: ClusterContext) -> CheckResult:
     states = await asyncio.gather(*(read_gateway(context, node) for node in gateways))
     # Gateways keep serving without the API, so a stopped control plane is no failure of theirs.
     stopped = not context.api_exists
-    failing = [
-        f"{node.name}: {state.problem}"
-        for node, state in zip(gateways, states, strict=True)
-        if state.problem and not (stopped and state.api_lost)
-    ]
-    by_name, unpublished = (
-        {node.name: state for node, state in zip(gateways, states, strict=True)},
-        _unpublished(states),
-    )
+    by_name = {node.name: state for node, state in zip(gateways, states, strict=True)}
+    failing = tuple(name for name, state in by_name.items() if state.problem and not (stopped and state.api_lost))
     if failing:
-        return ConditionStatus("GatewaysServing", "False", "NotServing", "; ".join(failing)), by_name
+        message = "; ".join(f"{name}: {by_name[name].problem}" for name in failing)
+        return ConditionStatus("GatewaysServing", "False", "NotServing", message, failing), by_name
+    unpublished = _unpublished(states)
     served = [f"{node.name}: {state.served}" for node, state in zip(gateways, states, strict=True)]
     reason = "ServicesLeftOut" if unpublished else "Serving"
     return ConditionStatus("GatewaysServing", "True", reason, "; ".join([*served, *unpublished])), by_name

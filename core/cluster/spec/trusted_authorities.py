@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 from cryptography import x509
 from cryptography.hazmat.primitives.serialization import Encoding
 
-from core.model.parsing.encoding import EncodingError, decode_text
+from core.model.parsing.encoding import EncodingError, decode_stored
 from core.model.schema.registry import Registry
 from core.store.surroundings import read_named_file
 from core.support.errors import Refusal
@@ -67,7 +67,7 @@ def _parse_certificates(data: bytes) -> list[x509.Certificate]:
 
 def _text(data: bytes) -> str:
     try:
-        return decode_text(data)
+        return decode_stored(data)
     except EncodingError:
         # PEM is ASCII, whatever the encoding of the comments around it.
         return data.decode("ascii", "replace")

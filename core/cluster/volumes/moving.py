@@ -13,6 +13,7 @@ from collections.abc import Awaitable, Callable, Collection, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
+from core.agent.common.quantities import size_text
 from core.cluster.context import ClusterContext
 from core.cluster.volumes import binding
 from core.cluster.volumes.copies import Survey, empty_stamp, survey_volumes
@@ -99,15 +100,11 @@ async def _first_with_space(
         if free[node] >= sum(sizes) + RESERVE:
             reserved[node] = reserved.get(node, 0) + sum(sizes)
             return node
-    offered = ", ".join(f"{node} has {_mebibytes(size)}" for node, size in free.items()) or "no other machine answers"
+    offered = ", ".join(f"{node} has {size_text(size)}" for node, size in free.items()) or "no other machine answers"
     message = (
-        f"{', '.join(volume.title for volume in group)} cannot move: {_mebibytes(sum(sizes) + RESERVE)} must be free"
+        f"{', '.join(volume.title for volume in group)} cannot move: {size_text(sum(sizes) + RESERVE)} must be free"
     )
     raise Refusal(f"{message}, but {offered}", where=survey.holder(group[0]), fix="free up disk space, or add a worker")
-
-
-def _mebibytes(size: int) -> str:
-    return f"{max(0, size) // 1024**2:,} MiB"
 
 
 async def pods_with_data(context: ClusterContext, node: str) -> set[str]:

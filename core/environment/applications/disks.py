@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 
+from core.agent.common.quantities import size_text
 from core.machines.copying import begin_copy, finish_copy
 from core.machines.directory_trees import find_trees, free_bytes, remove_tree, run_on_tree
 from core.machines.host_paths import refill
@@ -32,7 +33,7 @@ class MachineDisks:
             free = min([await free_bytes(await self.connect(machine), volume.directory) for volume in own])
             free += sum([await self.size(volume, volume.place(number)) for volume in own for number in freed])
             if free < needed:
-                return f"{machine} needs {needed >> 20:,} MiB of free space for that, and has {free >> 20:,}"
+                return f"{machine} needs {size_text(needed)} of free space for that, and has {size_text(free)}"
         return ""
 
     async def begin(self, volumes: Sequence[Volume], place: int) -> None:

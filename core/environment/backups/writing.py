@@ -10,6 +10,7 @@ from pathlib import Path
 
 import msgspec
 
+from core.agent.common.quantities import size_text
 from core.api.home.maintenance import Destination, Retention
 from core.engine.step import Report
 from core.environment.backups.contents import choose_contents
@@ -102,7 +103,7 @@ async def write_scheduled_backup(
     if destination.volumes:
         refuse_lacking(context.declared, contents.omitted, f"backup {file}")
     older = f"; {len(deleted)} old {'one' if len(deleted) == 1 else 'ones'} deleted" if deleted else ""
-    return f"backup: {file}, {verified.size / 1e6:.1f} MB{_volumes_text(contents, destination)}, verified{older}"
+    return f"backup: {file}, {size_text(verified.size)}{_volumes_text(contents, destination)}, verified{older}"
 
 
 def _volumes_text(contents: Contents, destination: Destination) -> str:

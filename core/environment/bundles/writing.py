@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Iterator
 from pathlib import Path
 
+from core.agent.common.quantities import size_text
 from core.api.home.artifacts import BundleOptions
 from core.cluster.spec.trusted_authorities import authority_host, read_authorities
 from core.engine.step import Report
@@ -56,7 +57,7 @@ async def make_bundle(context: EnvironmentContext, file: Path, options: BundleOp
     programs, images = counted(len(downloads.artifacts), "program"), counted(len(downloads.images), "image")
     counts = f"{programs}, {images} and {packages} for {options.arch}"
     counts = f"{counted(len(charts), 'chart')}, {counts}" if charts else counts
-    return f"{file}: {counts}, {file.stat().st_size / 1e6:.0f} MB\nSHA-256 {digest}"
+    return f"{file}: {counts}, {size_text(file.stat().st_size)}\nSHA-256 {digest}"
 
 
 async def _charts(context: EnvironmentContext, report: Report) -> dict[str, Path]:

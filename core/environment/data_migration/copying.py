@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 
+from core.agent.common.quantities import size_text
 from core.engine.step import Report
 from core.environment.anonymous_volumes.records import AnonymousVolume, Destination
 from core.machines.directory_trees import free_bytes, run_on_tree
@@ -26,7 +27,7 @@ async def require_room(connection: Connection, moves: Sequence[Move]) -> None:
     for volume, destination in moves:
         await nest(connection, destination.place)
         if volume.has_data and (free := await free_bytes(connection, f"{destination.place}/any")) < needed:
-            what = f"moving the data of {volume.name} needs {needed >> 20:,} MiB, and {free >> 20:,} are free"
+            what = f"moving the data of {volume.name} needs {size_text(needed)}, and {size_text(free)} are free"
             raise Refusal(what, where=connection.name, fix="free up disk space, then try again")
 
 

@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 
+from core.agent.common.quantities import size_text
 from core.engine.step import Change, Report, Step
 from core.environment.context import EnvironmentContext
 from core.environment.own_images.placement import (
@@ -140,5 +141,4 @@ async def _load(store: ImageStore, archive: ImageArchive, report: Report) -> Ima
 
 
 def _amount(archive: ImageArchive) -> str:
-    size = f"{archive.size / 1e6:.1f} MB" if archive.size >= 1e6 else f"{archive.size / 1e3:.0f} kB"
-    return f"{len(archive.sent)} of {counted(len(set(archive.layers)), 'layer')}, {size}"
+    return f"{len(archive.sent)} of {counted(len(set(archive.layers)), 'layer')}, {size_text(archive.size)}"

@@ -14,7 +14,7 @@ from dataclasses import field, replace
 from pathlib import Path
 from typing import Any
 
-from core.model.parsing.encoding import EncodingError, decode_text
+from core.model.parsing.encoding import EncodingError, decode_stored
 from core.model.parsing.syntax_problems import UnreadableYaml
 from core.support.lazy_dataclasses import dataclass
 
@@ -162,7 +162,7 @@ def _parse(content: bytes) -> dict[str, Any]:
     from core.kube.client.kubeconfig_yaml import KubeconfigText
 
     try:
-        return KubeconfigText(decode_text(content)).config()
+        return KubeconfigText(decode_stored(content)).config()
     except EncodingError as error:
         raise ValueError(f"the kubeconfig cannot be read: {error}") from None
     except UnreadableYaml as error:

@@ -16,7 +16,7 @@ from yaml.nodes import MappingNode, Node
 
 from core.kube.client.contexts import load_kubeconfig
 from core.kube.client.kubeconfig_yaml import KubeconfigText
-from core.model.parsing.encoding import decode_text
+from core.model.parsing.encoding import decode_stored
 from core.model.parsing.syntax_problems import UnreadableYaml, split_lines
 
 _LOCK_SECONDS = 3.0
@@ -71,7 +71,7 @@ def save_tokens(path: Path, user: str, tokens: Mapping[str, str]) -> None:
     with _kubectl_lock(path):
         expected = load_kubeconfig(path)
         _provider(expected, user).update(tokens)
-        _write(path.resolve(), with_tokens(decode_text(path.read_bytes()), user, tokens, expected).encode())
+        _write(path.resolve(), with_tokens(decode_stored(path.read_bytes()), user, tokens, expected).encode())
 
 
 def with_tokens(text: str, user: str, tokens: Mapping[str, str], expected: Mapping[str, Any]) -> str:

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
+from core.support.columns import aligned
+
 Object = Mapping[str, Any]
 Field = tuple[str, str]
 
@@ -36,9 +38,7 @@ def key_value_lines(entries: Mapping[str, Any] | None) -> str:
 
 def table(header: Sequence[str], rows: Iterable[Sequence[str]]) -> list[str]:
     """A table with a header row and aligned columns."""
-    all_rows = [list(header), *(list(row) for row in rows)]
-    widths = [max(len(row[index]) for row in all_rows) for index in range(len(header))]
-    return ["  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip() for row in all_rows]
+    return aligned([header, *rows])
 
 
 def conditions(status: Object) -> list[str]:

@@ -22,7 +22,7 @@ LINES = 100
 LONGEST_LINE = 1000
 MOST_PODS = 10
 _LONGEST_LOG = 200_000
-"""Characters of one log, at most: a few lines can have megabytes."""
+"""Characters of one log, at most: a few lines can have size_text."""
 
 
 async def read_pods(cluster: Cluster, namespace: str, labels: str = "", name: str = "") -> Sequence[PodRow]:

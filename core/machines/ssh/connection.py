@@ -236,7 +236,7 @@ class Connection:
         return Connection(self.access, self._jump, self._pool) if self._link and not self._link.is_closed() else None
 
     def for_uploads(self) -> Connection:
-        """A second connection, so that commands do not queue behind megabytes on a slow line."""
+        """A second connection, so that commands do not queue behind size_text on a slow line."""
         if self._second is None:
             self._second = Connection(self.access, self._jump and self._jump.for_uploads(), self._pool)
             self._second.checksums = self.checksums

@@ -15,7 +15,7 @@ from typing import TypeAlias
 from core.machines.ssh.access import Access
 from core.machines.ssh.config import HostEntry
 from core.machines.ssh.library import asyncssh
-from core.model.parsing.encoding import EncodingError, decode_text
+from core.model.parsing.encoding import EncodingError, decode_stored
 from core.store.home import expand_path
 from core.store.surroundings import AGENT_SOCKET, surroundings
 from core.support.errors import Refusal
@@ -141,7 +141,7 @@ def _read_key_file(access: Access, path: Path) -> bytes:
         fix = permission_fix if isinstance(error, PermissionError) else "set the path of an existing key file"
         raise Refusal(what, where=access.name, fix=fix) from error
     try:
-        return decode_text(content).encode()
+        return decode_stored(content).encode()
     except EncodingError:
         # DER is a binary format.
         return content

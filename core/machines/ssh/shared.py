@@ -9,6 +9,7 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 from functools import partial
 
+from core.agent.common.quantities import size_text
 from core.machines.ssh.line_speed import LineSpeed
 from core.support.deadlines import awaiting_turn
 
@@ -57,7 +58,7 @@ class UploadQueue:
     def describe_backlog(self) -> str:
         """A clause for the end of a message that says how much data waits for the uplink, or ""."""
         size = sum(upload.size for upload in self._waiting())
-        return f"; {size / 1e6:.0f} MB more wait for the line" if size else ""
+        return f"; {size_text(size)} more wait for the line" if size else ""
 
     def _waiting(self) -> list[_Waiting]:
         """The waiting uploads, by rank and then largest first.

@@ -7,6 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
+from core.agent.common.quantities import size_text
 from core.engine.step import Report
 from core.machines.artifacts import Program
 from core.machines.facts import gather
@@ -66,7 +67,7 @@ class Delivery:
             if self._sources():
                 return False
             sent = await upload(self.connection, self.program, self.cache, self.rank)
-            self._arrived(f"uploaded {self.program.path} ({sent / 1e6:.0f} MB on the line)")
+            self._arrived(f"uploaded {self.program.path} ({size_text(sent)} on the line)")
         return True
 
     async def _survey(self) -> None:
@@ -120,7 +121,7 @@ class Delivery:
     def _note(self, source: str, outcome: Outcome) -> None:
         match outcome:
             case "fetched":
-                return self._arrived(f"fetched {self.program.path} from {source} ({self.program.size / 1e6:.0f} MB)")
+                return self._arrived(f"fetched {self.program.path} from {source} ({size_text(self.program.size)})")
             case "no-listener":
                 self.peers.not_listening.add(source)
             case "unreached":

@@ -7,6 +7,7 @@ from collections.abc import Awaitable, Mapping, Sequence
 from itertools import chain
 from pathlib import Path
 
+from core.agent.common.quantities import size_text
 from core.engine.step import Report
 from core.machines.artifacts import Program
 from core.machines.difference import PROGRAM_MODE
@@ -81,7 +82,7 @@ async def _copy_from_cache(connection: Connection, programs: Sequence[Program], 
     missing = missing_copies(await connection.run_file_operations(chain.from_iterable(copies), timeout=600))
     for program in programs:
         if program.path not in missing:
-            report(f"{connection.name}: copied {program.path} ({program.size / 1e6:.0f} MB)")
+            report(f"{connection.name}: copied {program.path} ({size_text(program.size)})")
     return [program for program in programs if program.path in missing]
 
 

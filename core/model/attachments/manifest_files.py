@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from core.model.base import Path
 from core.model.checks.host_paths import forbidden_paths, mounted_by_objects
 from core.model.checks.manifests import object_contradictions
-from core.model.parsing.encoding import EncodingError, decode_text
+from core.model.parsing.encoding import EncodingError, decode_stored
 from core.model.parsing.published_yaml import read_published
 from core.model.parsing.validation import problem_at, to_problem
 from core.model.parsing.yaml_reader import Tree, UnreadableYaml
@@ -39,7 +39,7 @@ def read_manifest_file(file: str, data: bytes, host_paths: Sequence[str]) -> Man
     """Read a file whose objects may mount the directories `host_paths`."""
     result = ManifestFile()
     try:
-        for tree in read_published(decode_text(data), object_scalar, _is_checked):
+        for tree in read_published(decode_stored(data), object_scalar, _is_checked):
             result.problems += (to_problem(mistake, file) for mistake in tree.mistakes)
             for item in _checked_objects(file, tree, host_paths):
                 result.objects.append(item) if isinstance(item, Located) else result.problems.append(item)

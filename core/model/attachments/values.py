@@ -7,7 +7,7 @@ from functools import reduce
 from typing import Any
 
 from core.model.attachments.content import Values
-from core.model.parsing.encoding import EncodingError, decode_text
+from core.model.parsing.encoding import EncodingError, decode_stored
 from core.model.parsing.published_yaml import read_published
 from core.model.parsing.validation import problem_at, to_problem
 from core.model.parsing.yaml_reader import Tree, UnreadableYaml
@@ -22,7 +22,7 @@ _REFERENCES = ({"kind", "file"}, {"kind", "env"})
 def read_values_file(file: str, data: bytes) -> tuple[Values, list[Problem]]:
     """The values of all documents in a file, and its mistakes."""
     try:
-        documents = read_published(decode_text(data), helm_scalar, lambda path: path[-1] == "kind")
+        documents = read_published(decode_stored(data), helm_scalar, lambda path: path[-1] == "kind")
         trees = [tree for tree in documents if tree.data is not None]
     except EncodingError as error:
         return Values({}), [Problem(file, error.line, "document", error.found, "the encoding UTF-8")]

@@ -1,10 +1,8 @@
-"""Decodes text files of the user, whatever encoding their editor has used."""
+"""Decodes the text files of the user."""
 
 from __future__ import annotations
 
 import codecs
-
-_UTF_16 = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
 
 
 class EncodingError(ValueError):
@@ -18,25 +16,20 @@ class EncodingError(ValueError):
         super().__init__(f"line {line}: {self.found}; {self.fix}")
 
 
-def decode_text(data: bytes) -> str:
-    r"""Decode a text, without its byte-order mark and with `\n` as line ends.
-
-    Today's editors write UTF-8; Windows' Notepad and spreadsheets add a byte-order mark. PowerShell's `>` and the
-    "Unicode text" format of spreadsheets are UTF-16 with a mark. Other encodings are rejected, because their code page
-    is unknown.
-
-    Raises:
-        EncodingError: contains the position and the fix.
-    """
-    encoding = "utf-16" if data.startswith(_UTF_16) else "utf-8"
+def decode_text(data: bytes, encoding: str = "utf-8") -> str:
+    r"""A text without its byte-order mark, and with `\n` as line ends. Raises `EncodingError`, also for a NUL."""
     try:
         text = data.decode(encoding)
     except UnicodeDecodeError as error:
         raise _error(data, error.start, encoding) from None
     if "\0" in text:
-        # UTF-16 or UTF-32 without a mark, or a binary file.
         raise _error(data, len(text[: text.index("\0")].encode(encoding)), encoding)
     return _lines(text.lstrip("\ufeff"))
+
+
+def decode_stored(data: bytes) -> str:
+    """The same for the files that a document names, whose bytes homes and backups hold, some of them as UTF-16."""
+    return decode_text(data, "utf-16" if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8")
 
 
 def _error(data: bytes, position: int, encoding: str) -> EncodingError:

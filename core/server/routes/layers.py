@@ -9,6 +9,7 @@ from typing import Annotated
 from fastapi import APIRouter, Path, Request
 from pydantic import Field
 
+from core.agent.common.quantities import size_text
 from core.api.team.errors import TooLarge
 from core.api.team.tasks import Message
 from core.model.schema.strings import Digest
@@ -63,6 +64,6 @@ async def send_layer(request: Planner, layer: Annotated[Digest, Path()], http_re
 
 def _add(layers: Layers, layer: str, file: File) -> None:
     if sum(stored.size for stored in layers.all().values()) + file.stat().st_size > limits.LAYERS_BYTES:
-        raise TooLarge(f"an environment has at most {limits.LAYERS_BYTES // 10**9} GB of own images")
+        raise TooLarge(f"an environment has at most {size_text(limits.LAYERS_BYTES)} of own images")
     with file.open("rb") as content:
         layers.add(layer, content)

@@ -8,6 +8,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 
+from core.agent.common.quantities import size_text
 from core.api.team.errors import TooLarge
 from core.backend.documents.submitted import CheckedDocument, check_document
 from core.model.attachments.paths import Attachments
@@ -131,7 +132,7 @@ def store_secrets(service: Service, caller: Caller, environment: str, origin: st
     """Store secrets for the environment with the id `origin`, and note the changed names in the journal."""
     names = {*sent, *(secret.name for secret in service.state.secrets.names(origin))}
     if len(names) > limits.SECRETS or any(len(content) > limits.SECRET_BYTES for content in sent.values()):
-        raise TooLarge(f"an environment has at most {limits.SECRETS} secrets of {limits.SECRET_BYTES // 10**6} MB each")
+        raise TooLarge(f"an environment has at most {limits.SECRETS} secrets of {size_text(limits.SECRET_BYTES)} each")
     if changed := service.state.secrets.write(origin, sent, caller.name):
         # Without their prefixes, which would make the names look like secrets.
         service.note(caller.name, "send", environment, f"sent {', '.join(name.partition(':')[2] for name in changed)}")

@@ -9,6 +9,7 @@ from starlette.datastructures import Headers
 from starlette.exceptions import HTTPException
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
+from core.agent.common.quantities import size_text
 from core.api.team.errors import LoginRequired, TooLarge, failure_of
 from core.server import limits
 from core.server.access.callers import Caller
@@ -98,7 +99,7 @@ def _body_limit(path: str, caller: Caller | None) -> int:
 
 
 def _too_large(limit: int) -> TooLarge:
-    return TooLarge(f"the request has more than {limit / 10**6:g} MB, which is the limit for it")
+    return TooLarge(f"the request has more than {size_text(limit)}, which is the limit for it")
 
 
 def _limited(receive: Receive, limit: int) -> Receive:

@@ -9,6 +9,7 @@ import os
 from contextlib import suppress
 from typing import Any
 
+from core.agent.common.quantities import size_text
 from core.store.buckets.client import StoreLogin, request, translating
 from core.support.errors import Trouble
 
@@ -130,7 +131,7 @@ class Upload(io.RawIOBase):
 
     def _send(self, number: int, content: io.BytesIO) -> None:
         if number > _MOST_PARTS:
-            message = f"a file in a bucket cannot be larger than {_MOST_PARTS * PART >> 30} GiB"
+            message = f"a file in a bucket cannot be larger than {size_text(_MOST_PARTS * PART)}"
             raise Trouble(message, where=self._url, fix="write it to a directory")
         if "UploadId" not in self._object:
             self._object["UploadId"] = request(self._url, "create_multipart_upload", **self._object)["UploadId"]

@@ -17,6 +17,7 @@ from itertools import chain, islice
 from pathlib import Path
 from typing import IO
 
+from core.agent.common.quantities import size_text
 from core.store.home import private_directory
 from core.store.trash import link_or_copy
 from core.support.errors import Refusal, Trouble
@@ -138,7 +139,7 @@ def _verified(layer: str, blocks: Iterable[bytes]) -> Iterator[bytes]:
     digest, size = hashlib.sha256(), 0
     for block in blocks:
         if (size := size + len(block)) > MAX_BYTES:
-            limit = f"{MAX_BYTES // 10**9} GB"
+            limit = size_text(MAX_BYTES)
             raise Refusal(f"layer {layer[7:19]} has more than {limit}", fix=f"at most {limit} in a layer")
         digest.update(block)
         yield block

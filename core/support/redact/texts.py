@@ -1,6 +1,6 @@
 """Finds secrets in any text, by their form or by the name before them.
 
-No pattern reads a part of the text more than a few times: the time is linear, also for a line of megabytes.
+No pattern reads a part of the text more than a few times: the time is linear, also for a line of size_text.
 """
 
 from __future__ import annotations

@@ -13,6 +13,7 @@ from dataclasses import dataclass
 
 from msgspec.structs import replace
 
+from core.agent.common.quantities import size_text
 from core.engine.step import Change, Loss, Report
 from core.model.schema.image_names import full_name
 from core.support.deadlines import awaiting_turn
@@ -54,7 +55,7 @@ class Replacement:
             Change(
                 "create",
                 f"copy of {volume.title}",
-                after=f"{size >> 20:,} MiB, while {self.instances.title} is stopped",
+                after=f"{size_text(size)}; {self.instances.title} is stopped for the last changes",
             )
             for volume, size in copies
         ]

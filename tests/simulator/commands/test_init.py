@@ -267,7 +267,7 @@ def listed(machine: Machine, **fields: object) -> dict[str, object]:
 async def test_an_output_becomes_a_cluster_that_grows_with_it(site: InventoryLab) -> None:
     machines, lab = await site.machines("kube-1", "control-2", "control-3", "extra-1"), site.home("ada")
     output = {name: listed(machine) for name, machine in zip("abcd", machines, strict=True)}
-    await init("--from -", piped=json.dumps({"a": output["a"]}).encode("utf-16"))
+    await init("--from -", piped=json.dumps({"a": output["a"]}).encode("utf-8-sig"))
     assert (outcome := await lab.deploy(FILE.read_text())).good, outcome
     FILE.write_bytes(before := f"\ufeff# Büro\n{FILE.read_text()}".replace("\n", "\r\n").encode())
     FILE.chmod(0o640)

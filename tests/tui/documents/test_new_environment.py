@@ -63,7 +63,7 @@ async def test_a_file_lists_the_machines(
     console: Open, fake: FakeBackend, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
-    (tmp_path / "ab").write_text('["web"]', encoding="utf-16")
+    (tmp_path / "ab").write_text('["web"]', encoding="utf-8-sig")
     async with console() as driven:
         await run_command(driven, "new")
         await answer(driven, "changes nothing", "down", "down", "down", "a", "enter")

@@ -28,7 +28,7 @@ def editor(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path / "my editor"
 
 
-@pytest.mark.parametrize("convert", [r"printf '\357\273\277'; cat", "iconv -t utf-16"], ids=["utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("convert", [r"printf '\357\273\277'; cat"], ids=["utf-8-sig"])
 async def test_edited_text_is_read_with_any_byte_order_mark(editor: Path, convert: str) -> None:
     editor.write_text(f'({convert} "$1") >"$1.new"; mv "$1.new" "$1"\n', encoding="utf-8")
     assert await edit_text(APP, "city: Köln\n", "lab.yaml", ["a mistake in line 1"]) == "city: Köln\n"

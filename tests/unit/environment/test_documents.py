@@ -150,7 +150,7 @@ def command(store: Store, monkeypatch: pytest.MonkeyPatch) -> Callable[..., Resu
     return partial(CliRunner().invoke, main)
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", ["utf-8-sig"])
 def test_a_file_is_read_as_people_save_it(
     command: Callable[..., Result], documents: Documents, tmp_path: Path, encoding: str
 ) -> None:

@@ -51,7 +51,7 @@ def test_a_wrong_file_is_refused_with_a_sentence(tmp_path: Path, text: str, sent
         read_settings(file)
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 @pytest.mark.parametrize("end", ["\n", "\r\n", "\r"])
 def test_settings_are_read_however_they_were_saved(encoding: str, end: str, tmp_path: Path) -> None:
     file = tmp_path / "config.toml"

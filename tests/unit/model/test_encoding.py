@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from core.model.parsing.encoding import EncodingError, decode_text
+from core.model.parsing.encoding import EncodingError, decode_stored, decode_text
 
 TEXT = "name: Grüße 🎉\nport: 80\n"
 
@@ -25,7 +25,7 @@ TEXT = "name: Grüße 🎉\nport: 80\n"
     ],
 )
 def test_a_text_is_the_same_however_it_was_saved(mark: bytes, encoding: str, end: str) -> None:
-    assert decode_text(mark + TEXT.replace("\n", end).encode(encoding)) == TEXT
+    assert decode_stored(mark + TEXT.replace("\n", end).encode(encoding)) == TEXT
 
 
 @pytest.mark.parametrize(
@@ -42,7 +42,7 @@ def test_a_text_is_the_same_however_it_was_saved(mark: bytes, encoding: str, end
 )
 def test_invalid_text_is_refused_with_position_and_fix(data: bytes, line: int, byte: int) -> None:
     with pytest.raises(EncodingError) as refused:
-        decode_text(data)
+        decode_stored(data)
     assert (refused.value.line, refused.value.byte) == (line, byte)
     assert str(refused.value) == (
         f"line {line}: text that is not valid UTF-8 (byte {byte}); save the file with the encoding UTF-8"
@@ -52,8 +52,13 @@ def test_invalid_text_is_refused_with_position_and_fix(data: bytes, line: int, b
 @given(st.binary(max_size=200))
 def test_any_bytes_are_decoded_or_rejected_with_a_position(data: bytes) -> None:
     try:
-        text = decode_text(data)
+        text = decode_stored(data)
     except EncodingError as error:
         assert 1 <= error.line <= len(data) and 1 <= error.byte <= len(data)
     else:
         assert not {"\0", "\r"} & set(text) and not text.startswith("\ufeff")
+
+
+def test_utf_16_is_refused_where_no_home_has_stored_it() -> None:
+    with pytest.raises(EncodingError, match="save the file with the encoding UTF-8"):
+        decode_text(TEXT.encode("utf-16"))

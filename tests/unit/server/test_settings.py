@@ -82,7 +82,7 @@ def test_patterns_that_can_match_are_valid(tmp_path: Path) -> None:
 
 def test_lines_are_found_through_texts_and_lists_of_tables() -> None:
     text = "# [x]\na = '''\n[b]\n'''\n[[c]]\n[[c.d]]\n[[c]]\n  [[c.d]]\n'e.f' = [\n[1],\n]\n[c.g]\nh.i = 1\n"
-    tree = read_toml(text.replace("\n", "\r\n").encode("utf-16"))
+    tree = read_toml(text.replace("\n", "\r\n").encode("utf-8-sig"))
     paths = [("a",), ("c", 0, "d", 0), ("c", 1), ("c", 1, "d", 0, "e.f", 0), ("c", 1, "g", "h", "i")]
     assert [tree.line(path) for path in paths] == [2, 6, 7, 9, 13]
 

@@ -128,7 +128,7 @@ reports: [{port: 80}]
 
 
 @pytest.mark.parametrize(
-    ("name", "encoding"), [("a.yaml", "utf-8"), ("a.yml", "utf-8-sig"), ("a.YAML", "utf-16"), ("a.Yml", "utf-8")]
+    ("name", "encoding"), [("a.yaml", "utf-8"), ("a.yml", "utf-8-sig"), ("a.YAML", "utf-8"), ("a.Yml", "utf-8")]
 )
 def test_user_entries_are_read_like_documents(user_catalogue: Path, name: str, encoding: str) -> None:
     user_catalogue.mkdir()

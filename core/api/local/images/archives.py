@@ -17,6 +17,7 @@ from typing import IO, TypeVar
 
 import msgspec
 
+from core.agent.common.quantities import size_text
 from core.model.attachments.images import parse_config
 from core.store.images.layers import Layers
 from core.support.decodable import decodable
@@ -133,7 +134,7 @@ class _Archive:
 
     def _small(self, member: str) -> bytes:
         if len(content := self._open(member).read(_MAX_JSON_BYTES + 1)) > _MAX_JSON_BYTES:
-            raise Refusal(f"whose {member} has more than {_MAX_JSON_BYTES // 10**6} MB", fix=_ALLOWED)
+            raise Refusal(f"whose {member} has more than {size_text(_MAX_JSON_BYTES)}", fix=_ALLOWED)
         return content
 
     def _open(self, member: str) -> IO[bytes]:

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 from functools import partial
 
+from core.agent.common.quantities import size_text
 from core.cluster.volumes.copies import survey_volumes
 from core.cluster.volumes.host_paths import host_data_paths
 from core.cluster.volumes.moving import RESERVE
@@ -186,8 +187,8 @@ async def _require_space(context: EnvironmentContext, volume: Volume, size: int)
     free = await free_bytes(connection, incoming)
     free += await used_bytes(connection, incoming) if await find_trees(connection, [incoming]) else 0
     if free < size + RESERVE:
-        message = f"{volume.title} is unpacked beside its present data: {size + RESERVE >> 20:,} MiB must be free"
-        raise Refusal(f"{message}, but {free >> 20:,} MiB are", where=volume.machine, fix="free up disk space")
+        message = f"{volume.title} is unpacked beside its present data: {size_text(size + RESERVE)} must be free"
+        raise Refusal(f"{message}, but {size_text(free)} are", where=volume.machine, fix="free up disk space")
 
 
 async def _has_data(context: EnvironmentContext, volume: Volume) -> bool:

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import IO
 
+from core.agent.common.quantities import size_text
 from core.environment.backups.importing import UnlockedExport
 from core.environment.backups.volume_index import Volume
 from core.support.errors import Refusal, Trouble
@@ -56,7 +57,7 @@ def extract_volume(backup: UnlockedExport, volume: Volume, folder: Path) -> str:
 
 def _require_space(directory: Path, size: int) -> None:
     if (free := shutil.disk_usage(directory).free) < size:
-        message = f"the volume takes {size >> 20:,} MiB, and only {free >> 20:,} MiB are free"
+        message = f"the volume takes {size_text(size)}, and only {size_text(free)} are free"
         raise Refusal(message, where=str(directory), fix="free up disk space, or name another folder")
 
 

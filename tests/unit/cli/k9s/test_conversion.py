@@ -129,7 +129,7 @@ def test_if_nothing_can_be_converted_the_reasons_are_given(setup: Setup) -> None
     assert not setup.settings.exists()
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", ["utf-8-sig"])
 def test_files_are_read_in_the_encodings_of_editors(setup: Setup, encoding: str) -> None:
     setup.put("plugins.yaml", f"plugins:\r\n  {GOOD.replace('good', 'grün')}\r\n".encode(encoding))
     assert setup.imported().commands[0].title == "grün"

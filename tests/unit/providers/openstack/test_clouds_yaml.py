@@ -131,7 +131,7 @@ def login() -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("ends", ["\n", "\r\n", "\r"], ids=["LF", "CRLF", "CR"])
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 def test_a_file_is_read_however_an_editor_saved_it(clouds: Path, encoding: str, ends: str) -> None:
     clouds.write_bytes(text({"username": "Jürgen 北"}).replace("\n", ends).encode(encoding))
     assert login()["username"] == "Jürgen 北"
