@@ -20,13 +20,13 @@ from urllib.parse import urlsplit
 from core.agent.alerts.alerts import Alerts
 from core.agent.alerts.cluster import Cluster
 from core.agent.alerts.docker import DockerHost
-from core.agent.alerts.machine import ThisMachine
-from core.agent.alerts.settings import Settings
+from core.agent.alerts.machine import AlertingMachine
+from core.agent.alerts.settings import AlertSettings
 from core.agent.certificates import settings as acme
 from core.agent.certificates.election import Election, Lease
 from core.agent.certificates.lego import Lego
 from core.agent.certificates.machine import LocalMachine, Responder
-from core.agent.certificates.renewal import Agent
+from core.agent.certificates.renewal import Renewal
 from core.agent.common import docker
 from core.agent.common.kubernetes import AnyApi, api_at, client_tls
 
@@ -60,9 +60,9 @@ def _read(file: Path) -> dict[str, Any]:
 
 
 def _duties(credentials: Path, webroot: Path, state: Path, stopping: threading.Event) -> Iterator[Duty]:
-    ordering = acme.Settings(**fields) if (fields := _read(credentials / "settings.json")) else None
-    alerting = Settings(**fields) if (fields := _read(credentials / "alerts.json")) else None
-    machine = ThisMachine(state / "ledger.json")
+    ordering = acme.AcmeSettings(**fields) if (fields := _read(credentials / "settings.json")) else None
+    alerting = AlertSettings(**fields) if (fields := _read(credentials / "alerts.json")) else None
+    machine = AlertingMachine(state / "ledger.json")
     if alerting and not alerting.control_planes:
         yield Alerts(alerting, machine, DockerHost(alerting, machine, docker.SOCKET))
         return
@@ -71,7 +71,7 @@ def _duties(credentials: Path, webroot: Path, state: Path, stopping: threading.E
     if ordering:
         threading.Thread(target=Responder((ordering.address, acme.PORT), webroot).serve_forever, daemon=True).start()
         records = LocalMachine(Lego(ordering, credentials, webroot), state / "records.json")
-        yield Agent(ordering, lease.api, records, lease=lease, stopping=stopping)
+        yield Renewal(ordering, lease.api, records, lease=lease, stopping=stopping)
     if alerting:
         yield (election := Election(lease))
         account = ordering.account if ordering else ""
@@ -79,7 +79,7 @@ def _duties(credentials: Path, webroot: Path, state: Path, stopping: threading.E
         yield Alerts(alerting, machine, site)
 
 
-def _lease(ordering: acme.Settings | None, alerting: Settings | None, tls: ssl.SSLContext) -> Lease:
+def _lease(ordering: acme.AcmeSettings | None, alerting: AlertSettings | None, tls: ssl.SSLContext) -> Lease:
     """With alerts, any API server will do, the machine's own first: one that is down is not yet the cluster's end."""
     if alerting:
         planes = {alerting.node: "", **alerting.control_planes}

@@ -4,7 +4,7 @@ No call runs an SQL statement on the caller's event loop, or blocks it while wai
 
 - The parts of `core.api.home` run on a thread of the backend, with an event loop of its own. So do the steps of plans
   and runs, and the callbacks that a call is given. Their few synchronous methods do not use the database.
-- The parts of `core.api.live`, and `proposals`, run on the caller's loop, and await that thread for what it holds.
+- The parts of `core.api.live`, and `init`, run on the caller's loop, and await that thread for what it holds.
 
 While another process holds the database's write lock, the backend's thread can stall for up to 15 s, and with it every
 call that awaits it. Small files, such as settings and kubeconfigs, are still read on the caller's loop, and a part is
@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     from core.api.home.environments import EnvironmentsApi
     from core.api.home.foreground import ForegroundApi
     from core.api.home.guards import GuardsApi
+    from core.api.home.init import InitApi
     from core.api.home.journal import JournalApi
     from core.api.home.kubeconfigs import KubeconfigsApi
     from core.api.home.machines import MachinesApi
@@ -33,7 +34,6 @@ if TYPE_CHECKING:
     from core.api.home.orders import OrdersApi
     from core.api.home.orphans import OrphansApi
     from core.api.home.plans import PlansApi
-    from core.api.home.proposals import ProposalsApi
     from core.api.home.runs import RunsApi
     from core.api.home.trash import TrashApi
     from core.api.home.versions import VersionsApi
@@ -100,7 +100,7 @@ class ConsoleApi(Protocol):
     def documents(self) -> DocumentsApi: ...
 
     @property
-    def proposals(self) -> ProposalsApi: ...
+    def init(self) -> InitApi: ...
 
     @property
     def catalogue(self) -> CatalogueApi: ...

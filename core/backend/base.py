@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from core.api.home.environments import EnvironmentsApi
     from core.api.home.prompts import AskSecret
     from core.backend.access.environment_access import EnvironmentAccess
-    from core.backend.proposals.service import Proposals
+    from core.backend.init.service import Init
     from core.operations.applying import Apply
     from core.operations.changes.timeline import Changes
     from core.operations.comparison import Comparison
@@ -176,14 +176,14 @@ class BaseBackend(ABC):
         return Debugging(self.connections, self.journal, DebugPods(self.store.home), self.live.check_allowed)
 
     @cached_property
-    def proposals(self) -> Proposals:
+    def init(self) -> Init:
         """The part that proposes first documents.
 
         It logs in to machines from this computer even for a team, because the user's keys and known_hosts are here.
         """
-        from core.backend.proposals.service import Proposals
+        from core.backend.init.service import Init
 
-        return Proposals(self.documents, self.environments, self._is_local)
+        return Init(self.documents, self.environments, self._is_local)
 
     async def _is_local(self, environment: str) -> bool:
         """Whether a document with this name is saved in the home, not on a server."""

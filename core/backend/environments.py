@@ -16,7 +16,7 @@ from core.store.store import Store
 if TYPE_CHECKING:
     from core.backend.records import Records
     from core.environment.context import EnvironmentContext
-    from core.environment.visits.pace import Pace
+    from core.environment.http_checks.rate_limits import RateLimit
 
 POLL_SECONDS = 2.0
 """Seconds between two status updates."""
@@ -29,7 +29,7 @@ class Environments:
         self._store = store
         self._open_records = open_records
         self._refreshers: set[Callable[[], object]] = set()
-        self._paces: dict[str, Pace] = {}
+        self._paces: dict[str, RateLimit] = {}
 
     @cached_property
     def _records(self) -> Records:
@@ -57,7 +57,7 @@ class Environments:
 
     async def changes(self, environment: str, *, whole_checks: bool = False) -> AsyncIterator[EnvironmentStatus]:
         """With `whole_checks`, as alarms need them, an application may get several requests at once."""
-        from core.environment.visits.pace import OneAtATime, WholeChecks
+        from core.environment.http_checks.rate_limits import OneAtATime, WholeChecks
 
         # A watch that is opened again must not begin with a request.
         pace = WholeChecks() if whole_checks else self._paces.setdefault(environment, OneAtATime())
@@ -84,7 +84,7 @@ class Environments:
         for refresh in tuple(self._refreshers):
             refresh()
 
-    async def _watch(self, context: EnvironmentContext, pace: Pace) -> AsyncGenerator[EnvironmentStatus, None]:
+    async def _watch(self, context: EnvironmentContext, pace: RateLimit) -> AsyncGenerator[EnvironmentStatus, None]:
         from core.environment.status.watcher import StatusWatcher
 
         watcher = StatusWatcher(context)
@@ -100,7 +100,7 @@ class Environments:
             self._refreshers.discard(refresh)
             polling.cancel()
 
-    async def _probe(self, context: EnvironmentContext, pace: Pace | None = None) -> EnvironmentStatus:
+    async def _probe(self, context: EnvironmentContext, pace: RateLimit | None = None) -> EnvironmentStatus:
         from core.environment.status.summary import live_status
 
         return await live_status(context, self._records.record(context.name), pace)

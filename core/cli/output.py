@@ -17,7 +17,7 @@ from core.support.cleaning import clean_line, clean_text
 from core.support.columns import aligned
 
 if TYPE_CHECKING:
-    from core.api.home.events import Cost
+    from core.api.home.events import Downtime
 
 
 def say(text: str = "", *, err: bool = False) -> None:
@@ -83,14 +83,14 @@ class JsonPrinter:
     """
 
     def __init__(self) -> None:
-        self.costs: Sequence[Cost] = ()
+        self.downtimes: Sequence[Downtime] = ()
 
     def line(self, component: str, machine: str, level: str, text: str) -> None:
         fields = {"component": component, "machine": machine, "level": level, "text": text}
         print_json_line({"time": time.time(), **fields})
 
     def end(self, state: str, message: str, *, simulated: bool = False) -> None:
-        fields = {"state": state, "message": message, "simulated": simulated, "costs": [*map(asdict, self.costs)]}
+        fields = {"state": state, "message": message, "simulated": simulated, "costs": [*map(asdict, self.downtimes)]}
         print_json_line({"time": time.time(), **fields})
 
 

@@ -138,7 +138,7 @@ def run_foreground(start: Start, *, as_json: bool, plain: bool = False, local: b
 async def _print_lines(start: Start, printer: Printer, backend: BackendApi) -> Outcome:
     outcome = await _until_signal(backend, start(backend, printer))
     if isinstance(printer, JsonPrinter):
-        printer.costs = outcome.costs
+        printer.downtimes = outcome.downtimes
     printer.end(outcome.state, outcome.message, simulated=outcome.simulated)
     return outcome
 

@@ -212,10 +212,10 @@ def _service_ports(audience: Audience, opening: _Open, metadata: Object, spec: _
 
 def _gateway_ports(audience: Audience, opening: _Open, service: Service, *, is_served: bool) -> Iterator[Opening]:
     """The gateways' own agent decides, so plans and gateways cannot differ in their rules."""
-    for wish in publications([service], (), RESERVED_PORTS, (), is_served, open_ports=audience.open_ports):
-        if wish.has_port:
-            sources = _limited(audience.at_gateways(wish.port, wish.protocol), service)
-            yield opening(wish.protocol, wish.port, GATEWAYS, sources=sources, target_port=wish.port)
+    for requested in publications([service], (), RESERVED_PORTS, (), is_served, open_ports=audience.open_ports):
+        if requested.has_port:
+            sources = _limited(audience.at_gateways(requested.port, requested.protocol), service)
+            yield opening(requested.protocol, requested.port, GATEWAYS, sources=sources, target_port=requested.port)
 
 
 def _limited(sources: Sources, service: Service) -> Sources:

@@ -10,7 +10,7 @@ import time
 from collections import deque
 from collections.abc import Callable
 
-from core.engine.events import CostsMeasured, Event, EventsMissed
+from core.engine.events import DowntimeMeasured, Event, EventsMissed
 
 BACKLOG = 20_000
 """Number of events kept for listeners that subscribe later."""
@@ -37,7 +37,7 @@ class Subscription:
     def put(self, event: Event) -> None:
         """Add an event without blocking."""
         if len(self._buffer) >= self._size:
-            self._missed += not isinstance(self._buffer.popleft(), CostsMeasured)
+            self._missed += not isinstance(self._buffer.popleft(), DowntimeMeasured)
         self._buffer.append(event)
         self._arrived.set()
 
@@ -110,13 +110,13 @@ class _ListenerThread:
 class Bus:
     """Passes events to all listeners in order; must be used from one event loop.
 
-    `publish` never blocks or raises, whatever the listeners do. Of the costs, only the `latest_costs` are kept.
+    `publish` never blocks or raises, whatever the listeners do. Of the downtimes, only the latest are kept.
     """
 
     def __init__(self, backlog: int = BACKLOG) -> None:
         self._backlog: deque[Event] = deque(maxlen=backlog)
         self._dropped = 0
-        self.latest_costs: CostsMeasured | None = None
+        self.latest_downtime: DowntimeMeasured | None = None
         self._subscriptions: list[Subscription] = []
         self._threads: list[_ListenerThread] = []
         self._closed = False
@@ -125,8 +125,8 @@ class Bus:
         """Pass an event to all listeners; does nothing after `close`."""
         if self._closed:
             return
-        if isinstance(event, CostsMeasured):
-            self.latest_costs = event
+        if isinstance(event, DowntimeMeasured):
+            self.latest_downtime = event
         else:
             self._dropped += len(self._backlog) == self._backlog.maxlen
             self._backlog.append(event)

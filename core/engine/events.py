@@ -6,7 +6,7 @@ from typing import Literal, TypeAlias
 
 import msgspec
 
-from core.engine.cost import Cost
+from core.engine.downtime import Downtime
 from core.support.decodable import decodable
 from core.support.errors import Trouble
 
@@ -127,13 +127,13 @@ class RunFinished(Message, frozen=True, kw_only=True):
     text: str = ""
 
 
-class CostsMeasured(Message, frozen=True, kw_only=True):
-    """What the run has cost so far, and the ports whose answer its end has `awaited`; each replaces the one before.
+class DowntimeMeasured(Message, frozen=True, kw_only=True, tag="CostsMeasured"):
+    """The run's downtimes so far, and the ports whose answer its end has `awaited`; each replaces the one before.
 
     It has no position among a run's events.
     """
 
-    costs: tuple[Cost, ...]
+    downtimes: tuple[Downtime, ...] = msgspec.field(name="costs")
     awaited: tuple[str, ...] = ()
 
 
@@ -161,7 +161,7 @@ Event: TypeAlias = (
     | RunPaused
     | RunResumed
     | RunFinished
-    | CostsMeasured
+    | DowntimeMeasured
     | EventsMissed
     | RequestRefused
 )

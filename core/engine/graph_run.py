@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from types import MappingProxyType
 
 from core.engine.consent import NOTHING_ACCEPTED, Consent
-from core.engine.cost import Cost
+from core.engine.downtime import Downtime
 from core.engine.early_probes import EarlyProbe, EarlyProbes
 from core.engine.events import Outcome, RunState
 from core.engine.execution import Execution, StepResult, conclude
@@ -42,7 +42,7 @@ class Result:
     step_results: Mapping[str, StepResult] = field(default_factory=lambda: MappingProxyType({}))
     failed: tuple[Failure, ...] = ()
     trouble: str = ""
-    costs: tuple[Cost, ...] = ()
+    downtimes: tuple[Downtime, ...] = ()
 
     @property
     def counts(self) -> dict[str, int]:

@@ -10,9 +10,9 @@ from types import MappingProxyType
 
 from core.engine.bus import Bus
 from core.engine.consent import NOTHING_ACCEPTED, Consent
-from core.engine.cost import Cost
+from core.engine.downtime import Downtime
 from core.engine.events import (
-    CostsMeasured,
+    DowntimeMeasured,
     RunCancelled,
     RunFinished,
     RunPaused,
@@ -32,7 +32,7 @@ from core.engine.step import Graph, Level, Report
 from core.engine.tracebacks import log_step_traceback
 from core.engine.witness import NO_WITNESS, Witness
 from core.store import Deployment, Draft, Store
-from core.store.costs import save_costs
+from core.store.downtime import save_downtime
 from core.support.errors import Trouble
 
 Stage = Callable[[Report], Awaitable[Graph]]
@@ -177,7 +177,7 @@ class Run:
         """Run the stages, and write the first and last lines of the report."""
         self._announce(lock, journal)
         with reporting_to(journal.report()):
-            async with self._witness.watching(journal.report(), self._show_costs):
+            async with self._witness.watching(journal.report(), self._show_downtime):
                 result = await self._with_verdict(await self._run_stages(journal))
         if result.trouble:
             journal.line("", result.trouble, "error")
@@ -193,10 +193,10 @@ class Run:
         verdict = await self._witness.conclude(self._impatient)
         if result.state == "succeeded" and (verdict.cut_short or verdict.trouble):
             result = replace(result, state="cancelled" if verdict.cut_short else "failed", trouble=verdict.trouble)
-        return replace(result, costs=verdict.costs)
+        return replace(result, downtimes=verdict.downtimes)
 
-    def _show_costs(self, costs: Sequence[Cost], awaited: Sequence[str]) -> None:
-        self.bus.publish(CostsMeasured(time=self._policy.now(), costs=tuple(costs), awaited=tuple(awaited)))
+    def _show_downtime(self, downtimes: Sequence[Downtime], awaited: Sequence[str]) -> None:
+        self.bus.publish(DowntimeMeasured(time=self._policy.now(), downtimes=tuple(downtimes), awaited=tuple(awaited)))
 
     def _announce(self, lock: Lock, journal: Journal) -> None:
         deployment, record = journal.deployment, lock.record
@@ -310,7 +310,7 @@ class Run:
     async def _store_end(self, journal: Journal, result: Result) -> None:
         try:
             await journal.close()
-            save_costs(self._store, journal.deployment, [asdict(cost) for cost in result.costs])
+            save_downtime(self._store, journal.deployment, [asdict(downtime) for downtime in result.downtimes])
         finally:
             self._store.deployments.end(journal.deployment.id, result.state)
 

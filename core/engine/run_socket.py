@@ -106,8 +106,8 @@ class RunSocket:
 
     async def _follower(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         events = self._bus.subscribe(replay=True)
-        if self._bus.latest_costs is not None:
-            events.put(self._bus.latest_costs)
+        if self._bus.latest_downtime is not None:
+            events.put(self._bus.latest_downtime)
         task = asyncio.ensure_future(self._write_all(events, writer))
         self._followers.add(task)
         requests = asyncio.ensure_future(self._requests(reader, events))

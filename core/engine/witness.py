@@ -8,18 +8,18 @@ from contextlib import AbstractAsyncContextManager, nullcontext
 from dataclasses import dataclass
 from typing import Protocol
 
-from core.engine.cost import Cost
+from core.engine.downtime import Downtime
 from core.engine.step import Change, Report, Step
 
-Show = Callable[[Sequence[Cost], Sequence[str]], None]
-"""Takes the costs so far, and the names of what the run's end is waiting for."""
+Show = Callable[[Sequence[Downtime], Sequence[str]], None]
+"""Takes the downtimes so far, and the names of what the run's end is waiting for."""
 
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
     """What a run has cost. With a `trouble` it has failed; it is `cut_short` if a cancellation ended the wait."""
 
-    costs: tuple[Cost, ...] = ()
+    downtimes: tuple[Downtime, ...] = ()
     trouble: str = ""
     cut_short: bool = False
 

@@ -17,7 +17,7 @@ from core.cluster.etcd.restore_request import pending_restore
 from core.cluster.etcd.snapshots import prune_snapshots, take_snapshot
 from core.cluster.health.certificate_expiry import certificates_condition, expires_soon, observe_certificates
 from core.cluster.spec.key_rotation import unfinished_rotations
-from core.engine.cost import Cost
+from core.engine.downtime import Downtime
 from core.engine.step import Level
 from core.environment.context import EnvironmentContext
 from core.support.errors import Trouble
@@ -50,7 +50,7 @@ class MaintenanceSession:
     retention: Retention
     failed: list[str] = field(default_factory=list)
     snapshots: list[Path] = field(default_factory=list)
-    costs: list[Cost] = field(default_factory=list)
+    downtimes: list[Downtime] = field(default_factory=list)
 
     async def take_snapshots(self, clusters: Iterable[str], *, retry_later: bool = False) -> list[str]:
         """Take a snapshot of each cluster; with `retry_later`, return the clusters that failed instead of an error."""

@@ -10,7 +10,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Any
 
-from core.api.live.writing import Manifests, Preview
+from core.api.live.writing import Manifests, WritePreview
 from core.api.objects import Kind, Target
 from core.api.operations import Finished, Unconfirmed
 from core.kube.client.api import Cluster, Object
@@ -54,12 +54,12 @@ class Apply:
         self._check = check
         self._keeper = keeper
 
-    async def preview(self, manifests: Manifests) -> Preview:
+    async def preview(self, manifests: Manifests) -> WritePreview:
         client = await self._connections.client(manifests.cluster)
         plan = await self._plan(client, manifests)
         changes = await asyncio.gather(*(_with_managers(client, planned.change) for planned in plan))
         refusal = "" if _changing(plan) else "nothing would change"
-        return Preview(tuple(change.shown() for change in changes), refusal, _state(client.cluster, plan))
+        return WritePreview(tuple(change.shown() for change in changes), refusal, _state(client.cluster, plan))
 
     async def perform(self, manifests: Manifests, state: str, confirmed: Collection[str] = ()) -> Finished:
         client = await self._connections.client(manifests.cluster)

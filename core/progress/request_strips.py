@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from itertools import pairwise
 from typing import Literal
 
-from core.api.home.events import Cost
+from core.api.home.events import Downtime
 
 Stretch = Literal["served", "mixed", "failed"]
 
@@ -17,22 +17,22 @@ class RequestStrips:
     def __init__(self) -> None:
         self._totals: dict[str, list[tuple[int, int]]] = {}
 
-    def add(self, costs: Iterable[Cost]) -> None:
+    def add(self, downtimes: Iterable[Downtime]) -> None:
         """Take the figures so far."""
-        for cost in costs:
-            totals = self._totals.setdefault(cost.name, [(0, 0)])
-            if cost.requests < totals[-1][0]:
+        for downtime in downtimes:
+            totals = self._totals.setdefault(downtime.name, [(0, 0)])
+            if downtime.requests < totals[-1][0]:
                 del totals[1:]
-            if cost.requests > totals[-1][0]:
-                _append(totals, (cost.requests, cost.failed))
+            if downtime.requests > totals[-1][0]:
+                _append(totals, (downtime.requests, downtime.failed))
 
-    def strip(self, cost: Cost, width: int) -> list[Stretch]:
+    def strip(self, downtime: Downtime, width: int) -> list[Stretch]:
         """All requests in at most so many cells, the oldest first; no failure is too short for a cell.
 
         The order within one measurement is not known, so a late reader gets one long stretch, and the record of
         a run with failures none.
         """
-        totals = self._totals.get(cost.name, [(0, 0), (0 if cost.failed else cost.requests, 0)])
+        totals = self._totals.get(downtime.name, [(0, 0), (0 if downtime.failed else downtime.requests, 0)])
         count = totals[-1][0]
         cells: list[set[Stretch]] = [set() for _ in range(min(width, count))]
         for before, after in pairwise(totals) if cells else ():

@@ -9,8 +9,8 @@ from typing import Literal
 
 from core.api.home.events import (
     ApplyStarted,
-    Cost,
-    CostsMeasured,
+    Downtime,
+    DowntimeMeasured,
     Event,
     EventsMissed,
     RunCancelled,
@@ -98,7 +98,7 @@ class RunView:
     """Built from a run's events while it is in progress, from its record afterwards.
 
     `incomplete` is True if events were lost, `saw_end` if the last one came. `part` is the number of the current part
-    and that of all: a rotation, for example, deploys several times. `costs` are those to show, the worst first.
+    and that of all: a rotation, for example, deploys several times. `downtimes` are those to show, the worst first.
     """
 
     def __init__(self, deployment: DeploymentStatus) -> None:
@@ -113,7 +113,7 @@ class RunView:
         self.part = (1, 1)
         self.stages: dict[str, list[StepView]] = {}
         self.clusters: list[str] = []
-        self.costs: Sequence[Cost] = ()
+        self.downtimes: Sequence[Downtime] = ()
         self.strips = RequestStrips()
         self._awaited_ports: Sequence[str] = ()
 
@@ -123,7 +123,7 @@ class RunView:
         view = cls(deployment)
         view.steps = {step.id: _recorded(step) for step in record.steps}
         view.lines = list(record.lines)
-        view.costs = summarized(record.costs)
+        view.downtimes = summarized(record.costs)
         view._sort_into_stages()
         view.end(deployment)
         return view
@@ -226,9 +226,9 @@ class RunView:
                 self.paused = isinstance(event, RunPaused)
             case RunFinished():
                 self.text, self.saw_end = event.text, True
-            case CostsMeasured():
-                self.costs, self._awaited_ports = summarized(event.costs), event.awaited
-                self.strips.add(event.costs)
+            case DowntimeMeasured():
+                self.downtimes, self._awaited_ports = summarized(event.downtimes), event.awaited
+                self.strips.add(event.downtimes)
             case EventsMissed():
                 self.incomplete = True
 
@@ -280,9 +280,9 @@ class RunView:
         return ReportLine(event.number, event.time, event.component, event.level, event.text, event.target)
 
 
-def cost_state(cost: Cost) -> State:
+def downtime_state(downtime: Downtime) -> State:
     """The state with whose mark a cost is shown."""
-    return "failed" if not cost.answers else "degraded" if cost.is_harmed else "ready"
+    return "failed" if not downtime.answers else "degraded" if downtime.is_harmed else "ready"
 
 
 def is_notable(line: ReportLine) -> bool:

@@ -11,7 +11,7 @@ from core.agent.common.periods import age_text
 from core.api.status import LIVE_RUN, EnvironmentStatus
 from core.api.team.errors import failure_of
 from core.engine.lock import live_holder
-from core.environment.visits.pace import PAUSE
+from core.environment.http_checks.rate_limits import PAUSE
 from core.server.access.callers import SERVER
 from core.server.faults import faults_of
 from core.server.service import Service

@@ -16,7 +16,7 @@ from core.backend.worker import Worker
 from core.server.access.identity_tokens import Issuers
 from core.server.host import keep_reserve
 from core.server.incidents import Incidents
-from core.server.machine_alerts import PAUSE, Relief
+from core.server.muting import PAUSE, Muting
 from core.server.proxy.upstreams import Upstreams
 from core.server.repairs import Repairs
 from core.server.service import Service
@@ -44,7 +44,7 @@ class Parts:
         self.statuses = Statuses(service)
         self.issuers = Issuers()
         self.backups = Backups(service)
-        self.relief = Relief(service, self.access)
+        self.muting = Muting(service, self.access)
         self.queue_changed = asyncio.Event()
 
     async def work(self, certificate: Certificate) -> None:
@@ -57,7 +57,7 @@ class Parts:
             group.create_task(_repeat(partial(self._with_statuses, Incidents(service).check), 1))
             group.create_task(_repeat(partial(self._with_statuses, Repairs(service).check), 1))
             group.create_task(_repeat(Deliveries(service).deliver, 1))
-            group.create_task(_repeat(self.relief.mark, PAUSE))
+            group.create_task(_repeat(self.muting.mark, PAUSE))
             group.create_task(_repeat(self.backups.write_if_due, 1))
             group.create_task(_repeat(partial(service.call, begin_night, service), 1))
             group.create_task(_repeat(partial(service.call, keep_reserve, service.state.directory), 1))
@@ -68,7 +68,7 @@ class Parts:
 
     async def close(self) -> None:
         await self.statuses.close()
-        await self.relief.close()
+        await self.muting.close()
         await self.upstreams.close()
         await self.administrators.close()
         await self.worker.close()

@@ -20,8 +20,8 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from statistics import median
 
-from core.agent.backups.machine import ThisMachine
-from core.agent.backups.settings import FOLDER, Repository, Settings
+from core.agent.backups.machine import BackupMachine
+from core.agent.backups.settings import FOLDER, BackupSettings, Repository
 from core.agent.backups.sources import Found, Source
 from tests.benchmarks.calibration import calibrate
 
@@ -30,7 +30,7 @@ GROUPS = Path("/sys/fs/cgroup")
 IS_V2 = (GROUPS / "cgroup.controllers").exists()
 
 
-class Host(ThisMachine):
+class Host(BackupMachine):
     """Its one volume is `root/data`."""
 
     def volumes(self) -> Found:
@@ -40,7 +40,7 @@ class Host(ThisMachine):
 def save_here(root: Path) -> None:
     """Print the seconds of one backup by the service's code, and the peak memory of that and of restic, in MB."""
     repository = Repository(str(root / "ours"), PASSWORD)
-    host = Host(Settings("bench", "id", "box", "box", "docker-host", repository, "", 14, 60), "restic", root)
+    host = Host(BackupSettings("bench", "id", "box", "box", "docker-host", repository, "", 14, 60), "restic", root)
     host.saver.reserve = 0
     start = time.monotonic()
     outcome = host.save(int(time.time()), lambda: False)

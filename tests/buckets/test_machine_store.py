@@ -16,9 +16,9 @@ import pytest
 
 from core.agent.backups import repository as writing
 from core.agent.backups.restic import Restic, ResticError
-from core.agent.backups.service import Service
+from core.agent.backups.service import BackupService
 from core.agent.backups.settings import REQUEST, STATUS, Repository
-from core.agent.backups.status import Status
+from core.agent.backups.status import BackupStatus
 from tests.object_store import BUCKET, SECRET, ObjectStore, needs_store
 from tests.ports import free_port
 from tests.unit.agent.saving import PASSWORD, Host, needs_restic, state_of
@@ -34,10 +34,10 @@ def repository_in(store: ObjectStore, folder: str) -> Repository:
     return Repository(f"s3:{store.variables['AWS_ENDPOINT_URL']}/{BUCKET}/{folder}", PASSWORD, keys, ca)
 
 
-def serve(host: Host, *times: int) -> Status:
+def serve(host: Host, *times: int) -> BackupStatus:
     """Start the service, and request these backups; it deletes old ones after each."""
     host.saver.clean_up()
-    service = Service(replace(host.settings, schedule=""), host)
+    service = BackupService(replace(host.settings, schedule=""), host)
     for moment in times:
         host.write(REQUEST, str(moment))
         for _ in ("request", "retention"):

@@ -15,10 +15,10 @@ import core.api
 from core.api.backend import BackendApi, ConsoleApi
 from core.api.home.artifacts import BundleOptions
 from core.api.home.backups import RestorePoint, VolumeChoice
+from core.api.home.init import InitRequest
 from core.api.home.losses import Consent
 from core.api.home.maintenance import Retention
 from core.api.home.orders import Order
-from core.api.home.proposals import ProposalRequest
 from core.api.jobs import JobRequest
 from core.api.live.changes import ChangesQuery
 from core.api.live.comparison import NamespaceRef
@@ -158,7 +158,7 @@ CALLS: Mapping[str, Mapping[str, Call]] = {
         "sample": succeeds("new"),
         "choices": raises(Refusal, "no-such-cloud"),
     },
-    "proposals": {"sources": succeeds(), "propose": really_raises(Refusal, ProposalRequest("new"), print)},
+    "init": {"sources": succeeds(), "propose": really_raises(Refusal, InitRequest("new"), print)},
     "catalogue": {
         **dict.fromkeys(("entries", "troubles"), succeeds()),
         "entry": raises(Refusal, "nope"),

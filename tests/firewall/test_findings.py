@@ -8,9 +8,9 @@ from dataclasses import dataclass
 
 import pytest
 
-from core.backend.proposals.firewalls import closed_ports_finding
-from core.backend.proposals.peer_ports import Peer, closed_ports
-from core.backend.proposals.survey import SCRIPT, parse_survey
+from core.backend.init.firewalls import closed_ports_finding
+from core.backend.init.peer_ports import Peer, closed_ports
+from core.backend.init.survey import SCRIPT, parse_survey
 from core.model.schema.role import Role
 from core.providers.traffic import role_traffic
 from core.support.programs import Completed

@@ -30,8 +30,8 @@ def judged_run(site: Site, *words: str) -> dict[str, tuple[Any, Watch]]:
             stack.enter_context(watch)
         report = site.run(*words, "--json", timeout=1200)
         first = site.visit()
-    costs = json.loads(report.splitlines()[-1])["costs"]
-    compared = {name: (cost_of(name, costs), watch) for name, watch in watches.items()}
+    downtimes = json.loads(report.splitlines()[-1])["costs"]
+    compared = {name: (cost_of(name, downtimes), watch) for name, watch in watches.items()}
     for cost, watch in compared.values():
         print(f"FIGURE {cost}; client: {watch.failed} of {watch.requests} failed, away {watch.away:.1f} s")
     assert first.harm == Harm.NONE, first
@@ -40,9 +40,9 @@ def judged_run(site: Site, *words: str) -> dict[str, tuple[Any, Watch]]:
     return compared
 
 
-def cost_of(application: str, costs: list[Any]) -> Any:
-    matching = [cost for cost in costs if application in cost["name"]]
-    assert len(matching) == 1, f"{application} in {costs}"
+def cost_of(application: str, downtimes: list[Any]) -> Any:
+    matching = [cost for cost in downtimes if application in cost["name"]]
+    assert len(matching) == 1, f"{application} in {downtimes}"
     return matching[0]
 
 

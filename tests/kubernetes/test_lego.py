@@ -14,8 +14,8 @@ from cryptography import x509
 
 from core.agent.certificates import lego
 from core.agent.certificates.records import certificate_name
-from core.agent.certificates.schedule import Status, limit_end
-from core.agent.certificates.settings import Settings
+from core.agent.certificates.schedule import CertificateStatus, limit_end
+from core.agent.certificates.settings import AcmeSettings
 from core.cluster.spec.pki import Leaf, Pki
 from tests.kubernetes.authority import Authority, pebble_configuration
 from tests.kubernetes.lab import Wire
@@ -73,7 +73,7 @@ def client(space: Namespace, tmp_path: Path) -> lego.Lego:
     program = tmp_path / "lego"
     program.write_text(INSIDE.format(enter=" ".join(space.enter), folder=tmp_path, lego=programs_of("lego") / "lego"))
     program.chmod(0o755)
-    settings = Settings("kube-1", "", "", str(program), DIRECTORY, "ops@example.test", "account")
+    settings = AcmeSettings("kube-1", "", "", str(program), DIRECTORY, "ops@example.test", "account")
     return lego.Lego(settings, credentials, tmp_path)
 
 
@@ -137,7 +137,7 @@ def test_a_rate_limit_is_reported_with_its_end(space: Namespace, client: lego.Le
     detail = "too many certificates (5) already issued, retry after 2033-05-18 03:33:20 UTC: see the documentation"
     error = refused_order(space, client, "rateLimited", detail)
     assert error.startswith("acme: error: 429") and error.endswith(detail)
-    assert limit_end(Status("account", error=error)) == 2e9
+    assert limit_end(CertificateStatus("account", error=error)) == 2e9
 
 
 def test_an_order_without_an_end_has_what_lego_said_last(

@@ -12,8 +12,8 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from core.api.home.proposals import ProposalRequest
-from core.backend.proposals.document import Site, document_text
+from core.api.home.init import InitRequest
+from core.backend.init.document import ProposedEnvironment, document_text
 from core.cli.environments.init import init
 from core.cli.main import main
 from tests.manual.pages import PAGES, ROOT, blocks, links
@@ -72,8 +72,8 @@ def test_the_list_of_examples_names_each_with_its_environment_and_provider() -> 
 
 def test_the_readme_shows_what_init_writes() -> None:
     example = EXAMPLES["own-machines.yaml"]
-    request = ProposalRequest("site", domain="shop.example.org", acme_email="ada@example.org")
-    written = document_text(request, Site(yaml.safe_load(example)["provider"], 1))
+    request = InitRequest("site", domain="shop.example.org", acme_email="ada@example.org")
+    written = document_text(request, ProposedEnvironment(yaml.safe_load(example)["provider"], 1))
     assert blocks("README.md", "yaml")[0] == example == written
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import re
+from collections import defaultdict
 from pathlib import Path
 
 from tests.unit.source_files import ROOT, sources
@@ -74,3 +75,12 @@ def test_each_way_to_import_a_test_module_is_noticed() -> None:
     )
     assert [way for way in ways if not TEST_IMPORT.search(way.format("test_b"))] == []
     assert not TEST_IMPORT.search("from tests.a import b\nfrom aiohttp.test_utils import TestServer")
+
+
+def test_no_two_public_classes_of_a_package_share_a_name() -> None:
+    places = defaultdict(list)
+    for file in sources():
+        top = file.relative_to(ROOT).parts[: 2 if file.is_relative_to(ROOT / "core") else 1]
+        for name in re.findall(r"(?m)^class ([A-Z]\w*)", file.read_text(encoding="utf-8")):
+            places[(*top, name)].append(file.name)
+    assert {name: files for name, files in places.items() if len(files) > 1} == {}

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from core.api.home.proposals import ProposalRequest
+from core.api.home.init import InitRequest
 from tui.actions.drafts import open_form
-from tui.documents.proposal_dialogs import ProposalDialogs
+from tui.documents.init_dialogs import InitDialogs
 
 if TYPE_CHECKING:
     from tui.actions.main_view import MainView
@@ -18,8 +18,8 @@ async def new(screen: MainView, destinations: Sequence[str] = ()) -> None:
 
     After an error or a closed question, the first dialog reappears with the user's input.
     """
-    request: ProposalRequest | None = ProposalRequest("site" if destinations else "lab", tuple(destinations))
-    dialogs = ProposalDialogs(screen.app, screen.shared)
+    request: InitRequest | None = InitRequest("site" if destinations else "lab", tuple(destinations))
+    dialogs = InitDialogs(screen.app, screen.shared)
     while request and (request := await dialogs.ask_where(request)):
         if text := await dialogs.propose(request):
             await open_form(screen, f"New environment {request.environment}", text, None)

@@ -10,7 +10,7 @@ from typing import ClassVar
 from textual.binding import Binding, BindingType
 from textual.widget import Widget
 
-from core.api.live.writing import ObjectChange, Preview
+from core.api.live.writing import ObjectChange, WritePreview
 from core.support.spelling import listed
 from tui.compare.aligned import DiffRow, align, unified, with_parents
 from tui.compare.lines import difference_lines
@@ -43,14 +43,14 @@ class PreviewScreen(Page[bool], inherit_bindings=False):
     ]
 
     def __init__(
-        self, shared: SharedState, title: str, verb: str, preview: Preview, rows: Sequence[Sequence[DiffRow]]
+        self, shared: SharedState, title: str, verb: str, preview: WritePreview, rows: Sequence[Sequence[DiffRow]]
     ) -> None:
         super().__init__(shared)
         self._title, self._verb, self._preview = title, verb, preview
         self._objects = list(zip(preview.changes, rows, strict=True))
 
     @classmethod
-    async def of(cls, shared: SharedState, title: str, verb: str, preview: Preview) -> PreviewScreen:
+    async def of(cls, shared: SharedState, title: str, verb: str, preview: WritePreview) -> PreviewScreen:
         """The page for a preview; `verb` names what `y` does."""
         return cls(shared, title, verb, preview, await asyncio.to_thread(list, map(_rows, preview.changes)))
 

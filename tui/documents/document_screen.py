@@ -21,8 +21,8 @@ from tui.documents.document_form import DocumentForm, problem_of, problems_by_pa
 from tui.documents.document_lines import KEYS, form_heading
 from tui.documents.form_entries import FormEntry
 from tui.documents.form_page import FormPage
+from tui.documents.init_dialogs import InitDialogs
 from tui.documents.pick_screen import PickScreen
-from tui.documents.proposal_dialogs import ProposalDialogs
 from tui.state.shared import SharedState, describe_error
 from tui.terminal.editor import edit_text
 from tui.widgets.background_work import start_opening, start_worker
@@ -216,7 +216,7 @@ class DocumentScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=Fal
             start_opening(self, self._add_machines, "Adding machines")
 
     async def _add_machines(self) -> None:
-        dialogs = ProposalDialogs(self.app, self.shared)
+        dialogs = InitDialogs(self.app, self.shared)
         self._text = await dialogs.add_machines(str(self.form.at(("environment",))), self._text)
         self.form = DocumentForm(self._text)
         self._changed()

@@ -9,7 +9,7 @@ from textual.binding import Binding, BindingType
 from textual.message import Message
 
 from core.progress.run_view import RunView, StepView
-from tui.runs.stage_rows import Row, stage_rows
+from tui.runs.stage_rows import StageViewRow, stage_rows
 from tui.runs.summary import Surroundings, summary_rows
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.line_list import LineList
@@ -38,12 +38,12 @@ class StageLines(LineList):
         self._run: RunView | None = None
         self.surroundings = Surroundings("")
         self._opened: set[str] = set()
-        self._rows: Sequence[Row] = ()
+        self._rows: Sequence[StageViewRow] = ()
 
     @property
-    def selected(self) -> Row:
+    def selected(self) -> StageViewRow:
         """The line with the cursor."""
-        return self._rows[self.cursor] if self.cursor < len(self._rows) else Row(())
+        return self._rows[self.cursor] if self.cursor < len(self._rows) else StageViewRow(())
 
     def show_run(self, run: RunView | None, surroundings: Surroundings) -> None:
         """Show another run, with all stages collapsed."""

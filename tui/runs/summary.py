@@ -1,4 +1,4 @@
-"""What follows a run's stages: what it waits for, what failed, its costs, and at its end the addresses and advice."""
+"""What follows a run's stages: what it waits for, what failed, its downtime, and then addresses and advice."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ from core.api.home.events import summarized
 from core.api.status import EndpointStatus, strip_name
 from core.progress.addresses import owner_of, widest_endpoints
 from core.progress.request_strips import Stretch
-from core.progress.run_view import RunView, StepView, cost_state
-from tui.runs.stage_rows import Row
+from core.progress.run_view import RunView, StepView, downtime_state
+from tui.runs.stage_rows import StageViewRow
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.text import EMPTY, Line, Link, Span, Tone, format_count, wrap_text
 
@@ -44,9 +44,9 @@ class Surroundings:
         return self.keys.get(binding, default).partition(",")[0].strip()
 
 
-def summary_rows(run: RunView, around: Surroundings, width: int, now: float, glyphs: Glyphs) -> list[Row]:
+def summary_rows(run: RunView, around: Surroundings, width: int, now: float, glyphs: Glyphs) -> list[StageViewRow]:
     """The sections that have lines, each after an empty line."""
-    sections = {"Failed": _failures(run, width, glyphs), "Visitors": _costs(run, width, glyphs)}
+    sections = {"Failed": _failures(run, width, glyphs), "Visitors": _downtimes(run, width, glyphs)}
     if run.running:
         sections["Waiting for"] = _waiting(run, width, now, glyphs)
     else:
@@ -60,11 +60,11 @@ def web_addresses(endpoints: Sequence[EndpointStatus]) -> dict[str, str]:
     return {endpoint.url: owner_of(endpoint) for endpoint in widest_endpoints(endpoints) if endpoint.url}
 
 
-def _section(title: str, rows: Sequence[Row]) -> list[Row]:
-    return [Row(EMPTY), Row((Span(title, "title"),), title), *rows] if rows else []
+def _section(title: str, rows: Sequence[StageViewRow]) -> list[StageViewRow]:
+    return [StageViewRow(EMPTY), StageViewRow((Span(title, "title"),), title), *rows] if rows else []
 
 
-def _waiting(run: RunView, width: int, now: float, glyphs: Glyphs) -> Iterator[Row]:
+def _waiting(run: RunView, width: int, now: float, glyphs: Glyphs) -> Iterator[StageViewRow]:
     steps = run.awaited(now)
     for step in steps[:_MOST_STEPS]:
         usual = f", usually {format_duration(step.estimate)}" if (step.estimate or 0) >= 1 else ""
@@ -72,27 +72,32 @@ def _waiting(run: RunView, width: int, now: float, glyphs: Glyphs) -> Iterator[R
         yield from _step_rows(step, time, "dim", width, glyphs)
     yield from _rest(steps)
     if idle := run.idle_reason:
-        yield from (Row(line) for line in wrap_text((Span("  "),), glyphs.fold(idle), width, "dim"))
+        yield from (StageViewRow(line) for line in wrap_text((Span("  "),), glyphs.fold(idle), width, "dim"))
 
 
-def _failures(run: RunView, width: int, glyphs: Glyphs) -> Iterator[Row]:
+def _failures(run: RunView, width: int, glyphs: Glyphs) -> Iterator[StageViewRow]:
     failed = run.failed
     for step in failed[:_MOST_STEPS]:
         yield from _step_rows(step, EMPTY, "bad", width, glyphs)
     yield from _rest(failed)
     if run.trouble:
-        yield from map(Row, wrap_text((glyphs.mark("failed"), Span(" ")), glyphs.fold(run.trouble), width, "bad"))
+        yield from map(
+            StageViewRow, wrap_text((glyphs.mark("failed"), Span(" ")), glyphs.fold(run.trouble), width, "bad")
+        )
 
 
-def _costs(run: RunView, width: int, glyphs: Glyphs) -> Iterator[Row]:
+def _downtimes(run: RunView, width: int, glyphs: Glyphs) -> Iterator[StageViewRow]:
     # Below many stages, the room is needed for what the run waits for.
-    costs = summarized(run.costs, 1) if run.running and len(run.stages) > _MANY_STAGES else run.costs
-    for cost in costs[:_MOST_STEPS]:
-        yield from map(Row, wrap_text((glyphs.mark(cost_state(cost)), Span(" ")), glyphs.fold(cost.text), width))
-        if strip := run.strips.strip(cost, min(width - _STRIP_MARGIN, _STRIP_WIDTH)):
-            yield Row((Span("  "), *_strip_spans(strip, glyphs)))
-    if len(costs) > _MOST_STEPS:
-        yield Row((Span(f"  and {len(costs) - _MOST_STEPS} more in the report", "dim"),))
+    downtimes = summarized(run.downtimes, 1) if run.running and len(run.stages) > _MANY_STAGES else run.downtimes
+    for downtime in downtimes[:_MOST_STEPS]:
+        yield from map(
+            StageViewRow,
+            wrap_text((glyphs.mark(downtime_state(downtime)), Span(" ")), glyphs.fold(downtime.text), width),
+        )
+        if strip := run.strips.strip(downtime, min(width - _STRIP_MARGIN, _STRIP_WIDTH)):
+            yield StageViewRow((Span("  "), *_strip_spans(strip, glyphs)))
+    if len(downtimes) > _MOST_STEPS:
+        yield StageViewRow((Span(f"  and {len(downtimes) - _MOST_STEPS} more in the report", "dim"),))
 
 
 def _strip_spans(strip: Sequence[Stretch], glyphs: Glyphs) -> Iterator[Span]:
@@ -102,29 +107,29 @@ def _strip_spans(strip: Sequence[Stretch], glyphs: Glyphs) -> Iterator[Span]:
         yield Span(marks[stretch].text * len([*cells]), marks[stretch].tone)
 
 
-def _step_rows(step: StepView, after: Line, tone: Tone, width: int, glyphs: Glyphs) -> Iterator[Row]:
+def _step_rows(step: StepView, after: Line, tone: Tone, width: int, glyphs: Glyphs) -> Iterator[StageViewRow]:
     name = (Span(f" {step.subject}", "strong"), Span(f"  {step.kind.stage}: {step.kind.name}"))
     lines = [(glyphs.mark(step.state), *name, *after)]
     if step.reason:
         lines += wrap_text((Span("    "),), glyphs.fold(strip_name(step.target, step.reason)), width, tone)
-    return (Row(line, f"{step.id} {number}", step=step) for number, line in enumerate(lines))
+    return (StageViewRow(line, f"{step.id} {number}", step=step) for number, line in enumerate(lines))
 
 
-def _rest(steps: Sequence[StepView]) -> Iterator[Row]:
+def _rest(steps: Sequence[StepView]) -> Iterator[StageViewRow]:
     if len(steps) > _MOST_STEPS:
-        yield Row((Span(f"  and {format_count(len(steps) - _MOST_STEPS, 'more step')}", "dim"),))
+        yield StageViewRow((Span(f"  and {format_count(len(steps) - _MOST_STEPS, 'more step')}", "dim"),))
 
 
-def _addresses(endpoints: Sequence[EndpointStatus]) -> Iterator[Row]:
+def _addresses(endpoints: Sequence[EndpointStatus]) -> Iterator[StageViewRow]:
     widest = widest_endpoints(endpoints)
     owner_width = max((len(owner_of(endpoint)) for endpoint in widest), default=0)
     for endpoint in widest:
         address = Link(endpoint.url) if endpoint.url else Span(f"{endpoint.place}/{endpoint.protocol}")
         line = (Span(f"  {owner_of(endpoint):<{owner_width}}  ", "strong"), address, Span(f"  {endpoint.scope}", "dim"))
-        yield Row(line, f"{owner_of(endpoint)} {address.text}", url=endpoint.url)
+        yield StageViewRow(line, f"{owner_of(endpoint)} {address.text}", url=endpoint.url)
 
 
-def _advice(run: RunView, around: Surroundings) -> Iterator[Row]:
+def _advice(run: RunView, around: Surroundings) -> Iterator[StageViewRow]:
     """Keys and commands with what they do; an empty key stands for a sentence."""
     pairs: list[tuple[str, str]] = []
     if run.failed:
@@ -134,7 +139,7 @@ def _advice(run: RunView, around: Surroundings) -> Iterator[Row]:
     if around.latest:
         pairs += _after_success(run, around) if run.state == "succeeded" else [_repetition(run, around)]
     for key, text in pairs:
-        yield Row((Span(f"  {key}  " if key else "  ", "key"), Span(text)), text)
+        yield StageViewRow((Span(f"  {key}  " if key else "  ", "key"), Span(text)), text)
 
 
 def _after_success(run: RunView, around: Surroundings) -> Iterator[tuple[str, str]]:

@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import Any, Protocol
 
 from core.agent.alerts.ledger import Ledger, decode, newest
-from core.agent.alerts.settings import MARK_SECONDS, RUN_MARK, SERVER_MARK, TARGETS, Settings, Targets
+from core.agent.alerts.settings import MARK_SECONDS, RUN_MARK, SERVER_MARK, TARGETS, AlertSettings, Targets
 from core.agent.alerts.window import Alarms, Fault, News
 from core.agent.common.chat_formats import request_for
 from core.agent.common.disk_space import Disk
@@ -23,7 +23,7 @@ _KEPT_SECONDS, _LONGEST_PAUSE = 86400, 120
 _BUSY = (408, 429)
 
 
-class Machine(Protocol):
+class WatchedMachine(Protocol):
     """The machine that the duty runs on; what fails raises `OSError`."""
 
     def now(self) -> float: ...
@@ -69,7 +69,9 @@ class Alerts:
 
     pause = 10.0
 
-    def __init__(self, settings: Settings, machine: Machine, site: Site, log: Callable[[str], None] = print) -> None:
+    def __init__(
+        self, settings: AlertSettings, machine: WatchedMachine, site: Site, log: Callable[[str], None] = print
+    ) -> None:
         self._settings, self._machine, self._site, self._log = settings, machine, site, log
         self._ledger = self._saved = decode(machine.load())
         self._alarms = Alarms(AFTER, self._ledger.alarms)

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from core.agent.alerts.window import Fault
-from core.agent.backups.status import Status, backup_problem, clock
+from core.agent.backups.status import BackupStatus, backup_problem, clock
 
 
-def backup_faults(machine: str, status: Status | None, now: float) -> Iterator[Fault]:
+def backup_faults(machine: str, status: BackupStatus | None, now: float) -> Iterator[Fault]:
     """A service that has stopped leaves its last status, which becomes late."""
     if status is None:
         yield Fault(f"object backup {machine}", "degraded", f"{machine} writes no backups")

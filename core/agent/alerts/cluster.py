@@ -8,12 +8,12 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from itertools import takewhile
 
-from core.agent.alerts.alerts import Machine
+from core.agent.alerts.alerts import WatchedMachine
 from core.agent.alerts.backups import backup_faults
 from core.agent.alerts.disks import disk_faults
 from core.agent.alerts.ledger import Ledger, decode, newest
 from core.agent.alerts.ports import port_faults
-from core.agent.alerts.settings import CONFIG_MAP, Settings, Targets
+from core.agent.alerts.settings import CONFIG_MAP, AlertSettings, Targets
 from core.agent.alerts.window import Fault
 from core.agent.backups.settings import ANNOTATION
 from core.agent.backups.status import decode_status
@@ -46,7 +46,12 @@ class Cluster:
     """Implements `Site`. `kubelet` leads to the kubelet at an address; `account` is empty without `acme`."""
 
     def __init__(
-        self, settings: Settings, machine: Machine, election: Election, kubelet: Callable[[str], Api], account: str
+        self,
+        settings: AlertSettings,
+        machine: WatchedMachine,
+        election: Election,
+        kubelet: Callable[[str], Api],
+        account: str,
     ) -> None:
         self._settings, self._machine, self._election, self._api = settings, machine, election, election.api
         self._kubelet, self._account = kubelet, account

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from core.agent.alerts.alerts import Machine
+from core.agent.alerts.alerts import WatchedMachine
 from core.agent.alerts.backups import backup_faults
 from core.agent.alerts.disks import disk_faults
 from core.agent.alerts.ledger import Ledger
 from core.agent.alerts.ports import port_faults
-from core.agent.alerts.settings import Settings, Targets
+from core.agent.alerts.settings import AlertSettings, Targets
 from core.agent.alerts.window import Fault
 from core.agent.backups.settings import STATUS
 from core.agent.backups.status import decode_status
@@ -20,7 +20,7 @@ from core.agent.common.records import JSON
 class DockerHost:
     """Implements `Site`; `engine` is the path of Docker's socket."""
 
-    def __init__(self, settings: Settings, machine: Machine, engine: str) -> None:
+    def __init__(self, settings: AlertSettings, machine: WatchedMachine, engine: str) -> None:
         self._settings, self._machine, self._engine = settings, machine, Docker(engine, timeout=10)
 
     def is_mine(self) -> bool:

@@ -21,7 +21,7 @@ from core.agent.common.probe import REFUSED, Answer, Request, ask
 _TIMEOUT, _API_PORT = 10, 6443
 
 
-class ThisMachine:
+class AlertingMachine:
     """Implements `Machine`, with the ledger in `file`."""
 
     def __init__(self, file: Path) -> None:

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from core.agent.alerts.alerts import Machine
+from core.agent.alerts.alerts import WatchedMachine
 from core.agent.alerts.settings import Targets
 from core.agent.alerts.window import Fault
 from core.agent.common.probe import Answer, Request
 from core.agent.common.records import JSON
 
 
-def port_faults(machine: Machine, targets: Targets) -> Iterator[Fault]:
+def port_faults(machine: WatchedMachine, targets: Targets) -> Iterator[Fault]:
     """A port is down if no gateway serves it. A gateway that fails where another serves is one fault for all ports."""
     visits = [visit for ways in targets.ports.values() for visit in ways.values()]
     problems = map(_problem, visits, machine.visit([Request(**visit["request"]) for visit in visits]))

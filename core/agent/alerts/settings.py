@@ -23,7 +23,7 @@ MARK_SECONDS = {RUN_MARK: 300, SERVER_MARK: 120}
 
 
 @dataclass(frozen=True)
-class Settings:
+class AlertSettings:
     """The addresses are secrets, and empty if there is none. `control_planes` are empty on a Docker host.
 
     They are the addresses of all by name, in the order in which they stand in while none can be elected.

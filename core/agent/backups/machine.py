@@ -14,7 +14,7 @@ from core.agent.backups.repository import Writer
 from core.agent.backups.restic import Restic
 from core.agent.backups.saving import Saver
 from core.agent.backups.service import Outcome
-from core.agent.backups.settings import FOLDER, RESTIC, Settings
+from core.agent.backups.settings import FOLDER, RESTIC, BackupSettings
 from core.agent.backups.sources import Found, docker_volumes, host_paths
 from core.agent.common.files import age_of, read_file, write_file
 from core.agent.common.kubernetes import open_api
@@ -22,10 +22,10 @@ from core.agent.rehearsals.result import Rehearsal
 from core.agent.volumes.freezing import Freezer
 
 
-class ThisMachine:
+class BackupMachine:
     """Implements `Machine`. Its own files are below `root`."""
 
-    def __init__(self, settings: Settings, program: str = RESTIC, root: Path = Path("/")) -> None:
+    def __init__(self, settings: BackupSettings, program: str = RESTIC, root: Path = Path("/")) -> None:
         self._settings, self._root = settings, root
         self._folder = self._file(FOLDER).resolve()
         self._restic = Restic(settings.repository, program, str(self._folder / "cache"))

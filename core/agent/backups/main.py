@@ -8,8 +8,8 @@ import socket
 import time
 from pathlib import Path
 
-from core.agent.backups.machine import ThisMachine
-from core.agent.backups.service import Service
+from core.agent.backups.machine import BackupMachine
+from core.agent.backups.service import BackupService
 from core.agent.backups.settings import SETTINGS, decode_settings
 from core.agent.volumes.freezing import Freezer
 
@@ -28,12 +28,12 @@ def main(only: str = "") -> None:
     # First of all: it needs no settings.
     Freezer().thaw()
     settings = decode_settings(Path(SETTINGS).read_text(encoding="utf-8"))
-    machine = ThisMachine(settings)
+    machine = BackupMachine(settings)
     machine.saver.clean_up()
     if only == "clean-up":
         return
     _take_name(settings.machine)
-    service = Service(settings, machine)
+    service = BackupService(settings, machine)
     while True:
         service.tick()
         time.sleep(service.pause)

@@ -14,7 +14,7 @@ from typing import IO, Any
 
 from core.agent.backups.parts import backup_at, backup_times
 from core.agent.backups.restic import Restic
-from core.agent.backups.settings import Settings
+from core.agent.backups.settings import BackupSettings
 from core.agent.main import PATH, command_for
 from core.agent.rehearsals.jobs import (
     END_OF_ARCHIVE,
@@ -58,7 +58,7 @@ class Stage:
         print(text, flush=True)
 
 
-def rehearse_newest(settings: Settings, restic: Restic, stage: Stage | None = None) -> list[Rehearsal]:
+def rehearse_newest(settings: BackupSettings, restic: Restic, stage: Stage | None = None) -> list[Rehearsal]:
     """A result for each application; none before the first backup. Raises `OSError` if they cannot be listed.
 
     The last lines of failed applications go to the journal, since more people may read a status than logs.
@@ -70,7 +70,7 @@ def rehearse_newest(settings: Settings, restic: Restic, stage: Stage | None = No
     return [replace(result, log="") for result in results]
 
 
-def _rehearse_newest(settings: Settings, restic: Restic, stage: Stage) -> list[Rehearsal]:
+def _rehearse_newest(settings: BackupSettings, restic: Restic, stage: Stage) -> list[Rehearsal]:
     parts = [part for part in restic.parts() if part.identity == settings.identity]
     own = [part for part in backup_at(parts, max(backup_times(parts), default=0)) if part.machine == settings.machine]
     saved = {

@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 
 from core.agent.backups.parts import Counts, Part, encode_tag
 from core.agent.backups.restic import LOCKED, NO_REPOSITORY, Restic, ResticError
-from core.agent.backups.settings import Settings
+from core.agent.backups.settings import BackupSettings
 from core.agent.common.records import JSON
 
 _TURN = 60
@@ -16,7 +16,7 @@ _STALL, _STALL_WHILE_FROZEN, _PRUNE_SECONDS = 1800, 300, 6 * 3600
 
 
 class Writer:
-    def __init__(self, settings: Settings, restic: Restic) -> None:
+    def __init__(self, settings: BackupSettings, restic: Restic) -> None:
         self._settings, self.restic = settings, restic
 
     def write(self, part: Part, counts: Counts | None, arguments: Sequence[str]) -> JSON:

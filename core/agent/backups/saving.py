@@ -16,7 +16,7 @@ from core.agent.backups.parts import Counts, Part, SavedEtcd, SavedVolume
 from core.agent.backups.repository import Writer
 from core.agent.backups.restic import ResticError
 from core.agent.backups.service import Outcome, Postponed
-from core.agent.backups.settings import Settings
+from core.agent.backups.settings import BackupSettings
 from core.agent.backups.shadow import Shadow, discard_shadows
 from core.agent.backups.sources import Found, Source
 from core.agent.common.kubernetes import Api
@@ -35,7 +35,7 @@ class _LostParent(ResticError):
 class Saver:
     """`folder` is the service's own. `etcd` saves a snapshot to a file, on a control plane. A node has an `api`."""
 
-    settings: Settings
+    settings: BackupSettings
     writer: Writer
     folder: Path
     freezer: Freezer

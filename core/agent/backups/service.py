@@ -1,4 +1,4 @@
-"""Decides when a machine saves, deletes old backups and rehearses, and keeps its status. Only `Machine` does I/O."""
+"""Decides when a machine saves, deletes old backups and rehearses, and keeps its status. It does no I/O itself."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from typing import Any, Protocol
 
 from core.agent.backups.parts import Part, backup_at, expired
 from core.agent.backups.restic import LOCKED
-from core.agent.backups.settings import NAME, REQUEST, RUN_MARK, RUN_MARK_SECONDS, STATUS, Settings, is_exempt
-from core.agent.backups.status import Status, clock, decode_status, encode_status
+from core.agent.backups.settings import NAME, REQUEST, RUN_MARK, RUN_MARK_SECONDS, STATUS, BackupSettings, is_exempt
+from core.agent.backups.status import BackupStatus, clock, decode_status, encode_status
 from core.agent.common.cron import parse_schedule
 from core.agent.rehearsals.result import Rehearsal
 
@@ -28,7 +28,7 @@ class Postponed(Exception):
 class Outcome:
     """The names of the volumes that were saved, and of those among them that had no room for a shadow.
 
-    `failures` are sentences. `omitted` is as in a `Status`. Replicas were frozen without the `missed` machines.
+    `failures` are sentences. `omitted` is as in a `BackupStatus`. Replicas were frozen without the `missed` machines.
     """
 
     volumes: list[str] = field(default_factory=list)
@@ -38,7 +38,7 @@ class Outcome:
     missed: list[str] = field(default_factory=list)
 
 
-class Machine(Protocol):
+class SavingMachine(Protocol):
     """What fails raises `OSError`."""
 
     def now(self) -> float: ...
@@ -74,16 +74,16 @@ class Machine(Protocol):
     def rehearse(self) -> list[Rehearsal]: ...
 
 
-class Service:
+class BackupService:
     pause = 1.0
 
-    def __init__(self, settings: Settings, machine: Machine) -> None:
+    def __init__(self, settings: BackupSettings, machine: SavingMachine) -> None:
         self._settings, self._machine = settings, machine
         self._schedule = parse_schedule(settings.schedule) if settings.schedule else None
         self._rehearsals = parse_schedule(settings.rehearse) if settings.rehearse else None
         place = hashlib.sha256(f"{settings.identity} {settings.repository.url}".encode()).hexdigest()[:12]
         stored, now = decode_status(machine.read(STATUS)), machine.now()
-        self.status = stored if stored and stored.repository == place else Status(repository=place, rehearsed=now)
+        self.status = stored if stored and stored.repository == place else BackupStatus(repository=place, rehearsed=now)
         if not settings.rehearse:
             # Nothing would ever replace a failed one.
             self.status = replace(self.status, rehearsals=())

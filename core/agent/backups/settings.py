@@ -41,7 +41,7 @@ class Repository:
 
 
 @dataclass(frozen=True)
-class Settings:
+class BackupSettings:
     """`identity` is the environment's id. `schedule` and `rehearse` are cron's five fields, in UTC; "" is never.
 
     `role` says where the machine's data is: a `control-plane` has etcd, and may have claims like any other `node`.
@@ -75,6 +75,6 @@ def is_exempt(path: str, exemptions: Iterable[str]) -> bool:
     return any(f"{path}/".startswith(f"{exemption}/") for exemption in exemptions)
 
 
-def decode_settings(text: str) -> Settings:
+def decode_settings(text: str) -> BackupSettings:
     fields = json.loads(text)
-    return from_fields(Settings, fields | {"repository": from_fields(Repository, fields["repository"])})
+    return from_fields(BackupSettings, fields | {"repository": from_fields(Repository, fields["repository"])})

@@ -6,7 +6,7 @@ import os
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from core.agent.backups.settings import Settings
+from core.agent.backups.settings import BackupSettings
 from core.agent.common.docker import ENVIRONMENT, HOST, SOCKET, Docker
 
 
@@ -48,11 +48,11 @@ class Found:
     declared: list[str] = field(default_factory=list)
 
 
-def host_paths(settings: Settings) -> list[Source]:
+def host_paths(settings: BackupSettings) -> list[Source]:
     return [Source("host-path", name, path) for name, path in settings.host_paths.items()]
 
 
-def docker_volumes(settings: Settings, engine: str = SOCKET) -> Found:
+def docker_volumes(settings: BackupSettings, engine: str = SOCKET) -> Found:
     """The same as `host_volumes` of `core/workloads/docker/volumes.py`."""
     found = Found(declared=[f"volume {name}" for name in settings.claims])
     try:

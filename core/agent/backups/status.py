@@ -13,7 +13,7 @@ LATE_SECONDS, LATE_WHILE_RUNNING_SECONDS = 15 * 60, 6 * 3600
 
 
 @dataclass(frozen=True)
-class Status:
+class BackupStatus:
     """`saved` is the time of the last backup whose part this machine has completed, 0 before the first.
 
     `due` is that of the oldest one that it owes, or else of the next. `failure` is why the last attempt failed, and
@@ -41,23 +41,23 @@ class Status:
     kills: int = 0
 
 
-def encode_status(status: Status) -> str:
+def encode_status(status: BackupStatus) -> str:
     return json.dumps(asdict(status), sort_keys=True)
 
 
-def decode_status(text: str) -> Status | None:
+def decode_status(text: str) -> BackupStatus | None:
     """None for anything but a status."""
     try:
         fields = json.loads(text)
         rehearsals = [from_fields(Rehearsal, rehearsal) for rehearsal in fields.get("rehearsals", ())]
-        status = from_fields(Status, fields | {"rehearsals": rehearsals})
+        status = from_fields(BackupStatus, fields | {"rehearsals": rehearsals})
     except (ValueError, TypeError, AttributeError):
         return None
     is_typed = all(isinstance(it, int | float) and 0 <= it < 1e11 for it in (status.saved, status.due, status.failed))
     return status if is_typed else None
 
 
-def backup_problem(status: Status, now: float) -> str:
+def backup_problem(status: BackupStatus, now: float) -> str:
     """That a machine's backup has failed or is late, as a sentence without the machine's name; empty if neither."""
     last = f"the last one is of {clock(status.saved)}" if status.saved else "there is none yet"
     if status.failure:

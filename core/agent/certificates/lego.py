@@ -22,7 +22,7 @@ from urllib.parse import quote, quote_plus
 
 from core.agent.certificates.records import Record, Records, certificate_name
 from core.agent.certificates.schedule import RATE_LIMITED
-from core.agent.certificates.settings import Settings
+from core.agent.certificates.settings import AcmeSettings
 
 TIMEOUT = 150
 _DNS_TIMEOUT = 3600 + TIMEOUT
@@ -41,7 +41,7 @@ def validity(certificate: bytes) -> tuple[float, float]:
 class Lego:
     """`credentials` may have `directory.crt`, `account.key` and `dns.json`; answers to HTTP-01 go into `webroot`."""
 
-    settings: Settings
+    settings: AcmeSettings
     credentials: Path
     webroot: Path
 

@@ -25,8 +25,8 @@ from core.agent.certificates.records import (
     secret_patch,
     secret_value,
 )
-from core.agent.certificates.schedule import PAUSES, Status, next_attempt, next_check, statuses_in
-from core.agent.certificates.settings import CONFIG_MAP, ENDPOINTS, RECORDS, SECRETS, Settings
+from core.agent.certificates.schedule import PAUSES, CertificateStatus, next_attempt, next_check, statuses_in
+from core.agent.certificates.settings import CONFIG_MAP, ENDPOINTS, RECORDS, SECRETS, AcmeSettings
 from core.agent.common.kubernetes import Api, ApiError
 from core.agent.common.probe import concrete_name
 from core.agent.common.records import JSON
@@ -43,7 +43,7 @@ MARK = "gondolier.io/acme"
 """Annotation with the digest of the certificate that the agent wrote; a Secret with another one is the user's."""
 
 
-class Machine(Protocol):
+class OrderingMachine(Protocol):
     def load(self) -> Records: ...
 
     def save(self, records: Records) -> None: ...
@@ -56,16 +56,16 @@ class Machine(Protocol):
     def run_lego(self, host: str, records: Records) -> tuple[Records, str]: ...
 
 
-class Agent:
+class Renewal:
     """Once `stopping` is set, it finishes the order at hand and begins no other."""
 
     pause = 2.0
 
     def __init__(
         self,
-        settings: Settings,
+        settings: AcmeSettings,
         api: Api,
-        machine: Machine,
+        machine: OrderingMachine,
         log: Callable[[str], None] = print,
         *,
         lease: Lease | None = None,
@@ -76,7 +76,7 @@ class Agent:
         self._lease = lease or Lease(api, settings.node)
         self._records = machine.load()
         self._data: JSON = {}
-        self._statuses: dict[str, Status] = {}
+        self._statuses: dict[str, CertificateStatus] = {}
         self._merge_at = self._pass_at = 0.0
 
     def tick(self) -> None:
@@ -132,19 +132,19 @@ class Agent:
         if self._api.get(ENDPOINTS).get("endpoints") != endpoints:
             self._api.patch(ENDPOINTS, {"endpoints": endpoints})
 
-    def _report(self, host: str, status: Status) -> None:
+    def _report(self, host: str, status: CertificateStatus) -> None:
         if status != self._statuses.get(host):
             self._statuses[host] = status
             text = json.dumps({name: asdict(fields) for name, fields in self._statuses.items()})
             self._api.patch(CONFIG_MAP, {"data": {"status": text}})
             self._log(f"{host}: {status.state} {status.error}".strip())
 
-    def _tend(self, host: str) -> Status:
+    def _tend(self, host: str) -> CertificateStatus:
         try:
             status = self._publish(host)
         except ApiError as error:
             # A quota or policy that refuses this Secret must not stop the renewal of other names.
-            known = self._statuses.get(host, Status(self._settings.account))
+            known = self._statuses.get(host, CertificateStatus(self._settings.account))
             return replace(known, state="Failed", error=str(error), retry=0)
         if status.state == "Foreign" or (status.state == "Issued" and time.time() < next_check(status)):
             return status
@@ -155,23 +155,25 @@ class Agent:
         retry = next_attempt(status, requested=status.request != self._request)
         return self._order(host, status) if time.time() >= retry else _failed(status, status.error)
 
-    def _publish(self, host: str) -> Status:
+    def _publish(self, host: str) -> CertificateStatus:
         """Put the newest certificate into the host's Secret; with another certificate, its status starts afresh."""
         path = f"{SECRETS}/{concrete_name(host)}"
         account, secret = self._settings.account, self._api.find(path)
         served = secret_value(secret, "tls.crt")
         if secret and secret["metadata"].get("annotations", {}).get(MARK) != _digest(served):
-            return Status(account, "Foreign", *validity(served))
+            return CertificateStatus(account, "Foreign", *validity(served))
         record = self._records.get(certificate_name(self._settings.directory, host))
         if record and secret is None:
             self._api.request("POST", SECRETS, _tls_secret(host, record))
         elif record and served != record.file(".crt").encode():
             self._api.patch(path, _tls_secret(host, record), over=secret)
-        fresh = Status(account, "Issued", record.starts, record.ends) if record else Status(account)
+        fresh = (
+            CertificateStatus(account, "Issued", record.starts, record.ends) if record else CertificateStatus(account)
+        )
         known = self._statuses.get(host, fresh)
         return known if known.ends == fresh.ends and known.state != "Foreign" else fresh
 
-    def _rehearse(self, host: str, status: Status) -> Status:
+    def _rehearse(self, host: str, status: CertificateStatus) -> CertificateStatus:
         """Try the way of a challenge by HTTP, so that the authority is not asked for a validation that must fail."""
         if self._settings.dns_provider:
             return replace(status, state="Ordering", strays=[])
@@ -190,7 +192,7 @@ class Agent:
         is_proxied = strays == addresses and self._machine.is_reached(host)
         return [] if is_proxied else strays
 
-    def _order(self, host: str, status: Status) -> Status:
+    def _order(self, host: str, status: CertificateStatus) -> CertificateStatus:
         """The attempt counts as failed beforehand, so that crashes do not get around the pauses."""
         status = replace(status, failures=[*status.failures, time.time()][-len(PAUSES) :], request=self._request)
         self._merge({})
@@ -201,7 +203,7 @@ class Agent:
         if error:
             return _failed(status, error)
         served = self._publish(host)
-        return Status(served.account, "Issued", served.starts, served.ends, checked=time.time())
+        return CertificateStatus(served.account, "Issued", served.starts, served.ends, checked=time.time())
 
     def _run_lego(self, host: str) -> tuple[Records, str]:
         """The lease is renewed meanwhile, since a record in DNS may take an hour; its loss must not lose the result."""
@@ -213,7 +215,7 @@ class Agent:
         return order.result()
 
 
-def _failed(status: Status, error: str) -> Status:
+def _failed(status: CertificateStatus, error: str) -> CertificateStatus:
     retry = next_attempt(status, requested=False)
     return replace(status, state="Failed", error=error or "the order was interrupted", retry=retry)
 

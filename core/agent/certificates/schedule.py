@@ -26,7 +26,7 @@ State = Literal["Pending", "Unresolved", "NoRoute", "Ordering", "Failed", "Issue
 
 
 @dataclass(frozen=True)
-class Status:
+class CertificateStatus:
     """What the agent knows about a host name under one `account`; times are seconds since 1970.
 
     Its certificate `starts` and `ends`, both 0 if it has none. lego last succeeded at `checked`, and has had the latest
@@ -46,13 +46,13 @@ class Status:
     strays: list[str] = field(default_factory=list)
 
 
-def statuses_in(data: JSON, account: str) -> dict[str, Status]:
+def statuses_in(data: JSON, account: str) -> dict[str, CertificateStatus]:
     """The statuses in the ConfigMap's data, by host name."""
     statuses = json.loads(data.get("status", "{}"))
-    return {host: Status(**fields) for host, fields in statuses.items() if fields["account"] == account}
+    return {host: CertificateStatus(**fields) for host, fields in statuses.items() if fields["account"] == account}
 
 
-def problem_of(status: Status, now: float) -> str:
+def problem_of(status: CertificateStatus, now: float) -> str:
     """What is wrong with a certificate, as the reason of a condition, or "" if all is well.
 
     lego renews when about a third of the lifetime is left, so an earlier error is a failed check, not a failed renewal.
@@ -67,12 +67,12 @@ def problem_of(status: Status, now: float) -> str:
     return "EndingSoon" if left < 1 / 10 else ""
 
 
-def next_check(status: Status) -> float:
+def next_check(status: CertificateStatus) -> float:
     """When lego next decides on a renewal, by the authority's renewal information or a fraction of the lifetime."""
     return status.checked + _within_lifetime(status, 6 * HOUR)
 
 
-def next_attempt(status: Status, *, requested: bool) -> float:
+def next_attempt(status: CertificateStatus, *, requested: bool) -> float:
     """When lego may run after failures.
 
     A name that seems to lead elsewhere is still tried daily: behind NAT, only outsiders may get through.
@@ -84,11 +84,11 @@ def next_attempt(status: Status, *, requested: bool) -> float:
     return max(failures[-1] + _within_lifetime(status, pause), limit, min(limit_end(status), failures[-1] + 7 * DAY))
 
 
-def limit_end(status: Status) -> float:
+def limit_end(status: CertificateStatus) -> float:
     """The end of the rate limit that the last error names, or 0."""
     end = RATE_LIMITED in status.error and _LIMIT_END.search(status.error)
     return calendar.timegm(tuple(map(int, end.groups()))) if end else 0
 
 
-def _within_lifetime(status: Status, seconds: float) -> float:
+def _within_lifetime(status: CertificateStatus, seconds: float) -> float:
     return min(seconds, (status.ends - status.starts) / 10) if status.ends else seconds

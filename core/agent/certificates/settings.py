@@ -18,7 +18,7 @@ SECRETS = "/api/v1/namespaces/default/secrets"
 
 
 @dataclass(frozen=True)
-class Settings:
+class AcmeSettings:
     """`server` is the URL of Kubernetes' API, `lego` the program's path, and `account` the name of its account.
 
     With a `dns_provider`, challenges are answered in DNS; `dns_variables` are its variables without the secrets.

@@ -43,7 +43,7 @@ class Publication:
         return f"{self.namespace}_{self.name}_{self.port}"
 
 
-def wishes(service: Service, balancing: bool, open_ports: Collection[str]) -> list[tuple[int, str]]:
+def requested_ports(service: Service, balancing: bool, open_ports: Collection[str]) -> list[tuple[int, str]]:
     """Which (port, protocol) the Service wants published; `balancing` is whether gateways serve load balancers.
 
     The `open_ports`, such as "80/TCP", are for the namespace default alone: elsewhere, 443 is that of webhooks.
@@ -138,14 +138,16 @@ def publications(
     found: list[Publication] = []
     for service in services:
         mine = pieces.get((service.namespace, service.name), [])
-        found += (_decide(wish, service, mine, ports) for wish in _wishes_of(service, balancing, open_ports))
+        found += (
+            _decide(requested, service, mine, ports) for requested in _requested_by(service, balancing, open_ports)
+        )
     return sorted(found, key=lambda p: (p.port, p.protocol, p.namespace, p.name))
 
 
-def _wishes_of(service: Service, balancing: bool, open_ports: Collection[str]) -> Iterator[Publication]:
+def _requested_by(service: Service, balancing: bool, open_ports: Collection[str]) -> Iterator[Publication]:
     annotation = "publish"
     try:
-        wanted = sorted(set(wishes(service, balancing, open_ports)))
+        wanted = sorted(set(requested_ports(service, balancing, open_ports)))
         annotation = "ipv6"
         dual = _dual_stack(service, wanted)
     except ValueError as error:
@@ -165,28 +167,28 @@ def _dual_stack(service: Service, wanted: Collection[tuple[int, str]]) -> set[tu
     return {port for port in (wanted if service.ipv6 is None else parse_publish(service.ipv6)) if port[1] == "TCP"}
 
 
-def _decide(wish: Publication, service: Service, slices: list[Slice], ports: Ports) -> Publication:
-    port, protocol = wish.port, wish.protocol
-    if wish.state == "invalid":
-        return wish
+def _decide(requested: Publication, service: Service, slices: list[Slice], ports: Ports) -> Publication:
+    port, protocol = requested.port, requested.protocol
+    if requested.state == "invalid":
+        return requested
     if not any((number, kind) == (port, protocol) for _, number, kind in service.ports):
-        return replace(wish, state="invalid", message=f"the Service has no port {port}/{protocol}")
+        return replace(requested, state="invalid", message=f"the Service has no port {port}/{protocol}")
     if protocol not in ("TCP", "UDP"):
-        return replace(wish, state="invalid", message=f"gateways cannot publish {protocol}")
-    if wish.options.problem:
-        return replace(wish, state="invalid", message=wish.options.problem)
-    state, message = ports.refusal(port, protocol, f"{wish.namespace}/{wish.name}")
+        return replace(requested, state="invalid", message=f"gateways cannot publish {protocol}")
+    if requested.options.problem:
+        return replace(requested, state="invalid", message=requested.options.problem)
+    state, message = ports.refusal(port, protocol, f"{requested.namespace}/{requested.name}")
     if state:
-        return replace(wish, state=state, message=message)
-    return _with_targets(wish, service, tuple(slices))
+        return replace(requested, state=state, message=message)
+    return _with_targets(requested, service, tuple(slices))
 
 
 @lru_cache(maxsize=REMEMBERED)
-def _with_targets(wish: Publication, service: Service, slices: tuple[Slice, ...]) -> Publication:
-    found = targets(service, wish.port, wish.protocol, slices)
+def _with_targets(requested: Publication, service: Service, slices: tuple[Slice, ...]) -> Publication:
+    found = targets(service, requested.port, requested.protocol, slices)
     if not found:
-        return replace(wish, state="no endpoints", message="no pod behind the Service is ready")
-    return replace(wish, targets=found)
+        return replace(requested, state="no endpoints", message="no pod behind the Service is ready")
+    return replace(requested, targets=found)
 
 
 def _row(one: Publication) -> JSON:

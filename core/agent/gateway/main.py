@@ -20,13 +20,13 @@ from core.agent.gateway.machine import Failure
 from core.agent.gateway.objects import GATEWAYS_NAME, GATEWAYS_PATH, Gateways, gateways_of, service_of, slice_of
 from core.agent.gateway.reports import now, reports
 from core.agent.gateway.servers import Haproxy, Nftables
-from core.agent.gateway.settings import Settings, read_settings
+from core.agent.gateway.settings import GatewaySettings, read_settings
 from core.agent.gateway.watching import Reporter, Watch
 
 STOP = "\0stop"
 
 
-def collect(changes: queue.SimpleQueue[str], settings: Settings) -> list[str] | None:
+def collect(changes: queue.SimpleQueue[str], settings: GatewaySettings) -> list[str] | None:
     """Wait for changes until they pause (at most ten such pauses); empty after a tick without any, None to stop."""
     found: list[str] = []
     with contextlib.suppress(queue.Empty):
@@ -46,7 +46,7 @@ def summary(reasons: Iterable[str]) -> str:
 class Gateway:
     """Turns what the watches hold into what this machine serves, and says so in the status file."""
 
-    def __init__(self, settings: Settings) -> None:
+    def __init__(self, settings: GatewaySettings) -> None:
         self.settings = settings
         self.changes: queue.SimpleQueue[str] = queue.SimpleQueue()
         self.services = Watch(settings, "/api/v1/services", service_of, self.changes)

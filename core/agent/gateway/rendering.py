@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator
 from functools import lru_cache
 
 from core.agent.gateway.decisions import REMEMBERED, Publication
-from core.agent.gateway.settings import Settings
+from core.agent.gateway.settings import GatewaySettings
 
 MARK = "0x676f6e64"  # the connections that we translated: only they are masqueraded
 
@@ -61,7 +61,7 @@ def reloads_outlived(ports: int, memory: int) -> int:
     return max(20, memory // 2 // worker)
 
 
-def render_haproxy(found: Iterable[Publication], settings: Settings) -> str:
+def render_haproxy(found: Iterable[Publication], settings: GatewaySettings) -> str:
     """The whole HAProxy configuration: a proxy for every TCP port.
 
     Its description is a digest of all but the servers, by which a running HAProxy tells whether it needs a reload.
@@ -83,7 +83,7 @@ def server_name(target: tuple[str, int]) -> str:
     return f"{target[0]}_{target[1]}"
 
 
-def _head(found: list[Publication], settings: Settings) -> Iterator[str]:
+def _head(found: list[Publication], settings: GatewaySettings) -> Iterator[str]:
     yield from (f"    {line}" for line in settings.haproxy_global)
     if settings.haproxy_socket:
         yield f"    stats socket {settings.haproxy_socket} mode 600 level admin expose-fd listeners"

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 
 from core.agent.gateway.decisions import Publication
 from core.agent.gateway.rendering import CHECKS, PROXY_PROTOCOLS, description_of, server_name
-from core.agent.gateway.settings import Settings
+from core.agent.gateway.settings import GatewaySettings
 
 _BATCH = 30
 """Commands in one line, which has to fit HAProxy's buffer of 16 kB."""
@@ -43,7 +43,7 @@ def commands(found: Sequence[Publication], present: Servers) -> Iterator[str]:
 class Runtime:
     """The socket of the running HAProxy; while it is `draining`, it has servers that are still to be deleted."""
 
-    def __init__(self, settings: Settings) -> None:
+    def __init__(self, settings: GatewaySettings) -> None:
         self._settings = settings
         self.draining = bool(settings.haproxy_socket)
 

@@ -21,7 +21,7 @@ from core.agent.gateway.rendering import (
     stale_flows,
 )
 from core.agent.gateway.runtime import Runtime
-from core.agent.gateway.settings import Settings
+from core.agent.gateway.settings import GatewaySettings
 
 
 def sift(
@@ -42,7 +42,7 @@ def sift(
 class Server:
     """What serves one protocol; the answer for a list that was judged before is remembered."""
 
-    def __init__(self, settings: Settings) -> None:
+    def __init__(self, settings: GatewaySettings) -> None:
         self.settings = settings
         self._judged: list[object] | None = None
         self._refused: dict[tuple[str, str], Publication] = {}
@@ -73,7 +73,7 @@ class Server:
 class Haproxy(Server):
     """HAProxy with its one configuration file; `applied` is the digest of the text that it last took over."""
 
-    def __init__(self, settings: Settings, applied: str) -> None:
+    def __init__(self, settings: GatewaySettings, applied: str) -> None:
         super().__init__(settings)
         self.path = Path(settings.haproxy_config)
         self.applied = applied
@@ -161,7 +161,7 @@ def _digest(text: str) -> str:
 class Nftables(Server):
     """Our nftables table; `applied` is what was last put in it by this process."""
 
-    def __init__(self, settings: Settings) -> None:
+    def __init__(self, settings: GatewaySettings) -> None:
         super().__init__(settings)
         self.applied: list[Publication] | None = None
 

@@ -11,7 +11,7 @@ from core.agent.common.records import from_fields
 
 
 @dataclass(frozen=True)
-class Settings:
+class GatewaySettings:
     """The configuration file. Times are seconds; a reserved port is "22" (both protocols) or "8472/UDP".
 
     `memory` is the machine's, in bytes. Without `haproxy_socket` every change takes a reload. `retirement` is how long
@@ -49,7 +49,7 @@ class Settings:
     longest_pause: float = 10
 
 
-def read_settings(path: str) -> Settings:
+def read_settings(path: str) -> GatewaySettings:
     """Read the configuration; keys that are not ours are left for others."""
     fields = json.loads(Path(path).read_text(encoding="utf-8"))
-    return from_fields(Settings, fields | {"reserved_ports": [*map(str, fields.get("reserved_ports", ["22"]))]})
+    return from_fields(GatewaySettings, fields | {"reserved_ports": [*map(str, fields.get("reserved_ports", ["22"]))]})

@@ -17,7 +17,7 @@ from urllib.parse import urlencode, urlsplit
 from core.agent.common.kubernetes import ApiError, client_tls, send
 from core.agent.common.records import JSON
 from core.agent.gateway.reports import Report
-from core.agent.gateway.settings import Settings
+from core.agent.gateway.settings import GatewaySettings
 
 T = TypeVar("T")
 
@@ -25,7 +25,7 @@ _GONE = 410
 """The status for a version that has expired, which is part of a watch's life if it comes alone."""
 
 
-def connect(settings: Settings) -> http.client.HTTPSConnection:
+def connect(settings: GatewaySettings) -> http.client.HTTPSConnection:
     """A new connection, for which the certificate is read anew."""
     place = urlsplit(settings.server)
     context = client_tls(settings.ca, settings.cert, settings.key)
@@ -42,7 +42,12 @@ class Watch(threading.Thread, Generic[T]):
     """Keeps `objects` equal to one collection of the API, for ever, and tells `changes` what changed."""
 
     def __init__(
-        self, settings: Settings, path: str, project: Callable[[JSON], T], changes: queue.SimpleQueue[str], **query: str
+        self,
+        settings: GatewaySettings,
+        path: str,
+        project: Callable[[JSON], T],
+        changes: queue.SimpleQueue[str],
+        **query: str,
     ) -> None:
         super().__init__(name=path, daemon=True)
         self.settings, self.path, self.project, self.changes = settings, path, project, changes
@@ -160,7 +165,7 @@ class Reporter(threading.Thread):
     What failed comes again with the next pass. What was sent is repeated after a while, since events expire.
     """
 
-    def __init__(self, settings: Settings) -> None:
+    def __init__(self, settings: GatewaySettings) -> None:
         super().__init__(name="reports", daemon=True)
         self.settings = settings
         self._wanted: dict[str, Report] = {}

@@ -76,7 +76,7 @@ _numbers = itertools.count()
 
 
 @dataclass(frozen=True)
-class Original:
+class LiveContainer:
     """A live container with its specification, and its image's `layers` below `store`; `root` is what it sees."""
 
     container: Container
@@ -91,7 +91,7 @@ class Original:
         return self.store.parent / FOLDER
 
 
-def find_original(container: Container) -> Original:
+def find_original(container: Container) -> LiveContainer:
     """Read a container's bundle (containerd, docs/runtime-v2.md). Raises `Obstacle` if it has ended."""
     bundles = (each for root in _BUNDLES for each in Path(root).glob(f"io.containerd.runtime.v2.task/*/{container.id}"))
     try:
@@ -102,7 +102,7 @@ def find_original(container: Container) -> Original:
     except (StopIteration, OSError):
         raise Obstacle(f"{container.name} is not running any more") from None
     store, layers = image_layers(read_mounts(mounts))
-    return Original(container, spec, Path(store), layers, process / "root")
+    return LiveContainer(container, spec, Path(store), layers, process / "root")
 
 
 class Scene:
@@ -114,7 +114,7 @@ class Scene:
         self._stand_ins: dict[str, Path | None] = {}
         self.secrets: list[str] = []
 
-    def root(self, original: Original) -> Path:
+    def root(self, original: LiveContainer) -> Path:
         """The image with a new layer. What the live container has written is in no backup, so it is not here."""
         root = self._overlay(":".join(original.layers), original.store)
         declared = original.container.declared
@@ -123,20 +123,20 @@ class Scene:
             run(*_PYTHON, _WRITE_FILES, cwd=root, stdin=json.dumps([files, *rights]))
         return root
 
-    def _secret_files(self, original: Original) -> dict[str, str]:
+    def _secret_files(self, original: LiveContainer) -> dict[str, str]:
         if not (paths := original.container.declared.get("secret_files")):
             return {}
         files: dict[str, str] = json.loads(run(*_PYTHON, _READ_FILES, cwd=original.root, stdin=json.dumps(paths)))
         self.secrets += files.values()
         return files
 
-    def stand_ins(self, original: Original) -> dict[str, str]:
+    def stand_ins(self, original: LiveContainer) -> dict[str, str]:
         sources = {mount["destination"]: os.path.realpath(mount["source"]) for mount in bound_paths(original.spec)}
         for source in sorted(set(sources.values()) - set(self._stand_ins)):
             self._stand_ins[source] = self._stand_in(Path(source))
         return {destination: str(path) for destination, source in sources.items() if (path := self._stand_ins[source])}
 
-    def withholds_from(self, original: Original) -> bool:
+    def withholds_from(self, original: LiveContainer) -> bool:
         sources = (os.path.realpath(mount["source"]) for mount in bound_paths(original.spec))
         return any(self._stand_ins[source] is None for source in sources)
 
@@ -238,7 +238,7 @@ class Copy:
     It `is_deprived` if the live one has privileges, a socket or a device.
     """
 
-    def __init__(self, original: Original, scene: Scene, cgroup: str, memory: int) -> None:
+    def __init__(self, original: LiveContainer, scene: Scene, cgroup: str, memory: int) -> None:
         self.container, self.problem = original.container, "it was not started"
         self._id, self._memory, self._variables = f"rehearsal-{next(_numbers)}", memory, variables_of(original.spec)
         self._scene, self._log = scene, b""

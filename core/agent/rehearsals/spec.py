@@ -39,7 +39,7 @@ _SHORTEST_SECRET, _LINES, _WIDTH = 4, 10, 300
 
 
 @dataclass(frozen=True)
-class Mount:
+class CopyMount:
     """A line of mountinfo: the directory `root` of a file system is at `point` (proc_pid_mountinfo(5))."""
 
     device: str
@@ -49,11 +49,11 @@ class Mount:
     options: str
 
 
-def read_mounts(mountinfo: str) -> list[Mount]:
+def read_mounts(mountinfo: str) -> list[CopyMount]:
     mounts = []
     for line in mountinfo.splitlines():
         fields, rest = (part.split(" ") for part in line.split(" - ", 1))
-        mounts.append(Mount(fields[2], _unescaped(fields[3]), _unescaped(fields[4]), rest[0], rest[2]))
+        mounts.append(CopyMount(fields[2], _unescaped(fields[3]), _unescaped(fields[4]), rest[0], rest[2]))
     return mounts
 
 
@@ -61,23 +61,23 @@ def _unescaped(text: str) -> str:
     return re.sub(r"\\([0-7]{3})", lambda match: chr(int(match[1], 8)), text)
 
 
-def mount_of(path: str, mounts: Sequence[Mount]) -> Mount:
+def mount_of(path: str, mounts: Sequence[CopyMount]) -> CopyMount:
     """The mount that shows a path without links; of several at one point, the last."""
     covering = (mount for mount in reversed(mounts) if PurePosixPath(path).is_relative_to(mount.point))
     return max(covering, key=lambda mount: len(mount.point))
 
 
-def path_within(path: str, directory: str, mounts: Sequence[Mount]) -> PurePosixPath | None:
+def path_within(path: str, directory: str, mounts: Sequence[CopyMount]) -> PurePosixPath | None:
     """Where a path is in a directory, also if it is a bind mount of a part of it, as a pod's `subPath` is."""
     inner, outer = (_place(each, mount_of(each, mounts)) for each in (path, directory))
     return inner.relative_to(outer) if inner.is_relative_to(outer) else None
 
 
-def _place(path: str, mount: Mount) -> PurePosixPath:
+def _place(path: str, mount: CopyMount) -> PurePosixPath:
     return PurePosixPath(mount.device, mount.root.lstrip("/"), PurePosixPath(path).relative_to(mount.point))
 
 
-def image_layers(mounts: Sequence[Mount]) -> tuple[PurePosixPath, list[str]]:
+def image_layers(mounts: Sequence[CopyMount]) -> tuple[PurePosixPath, list[str]]:
     """From a container's mounts: the runtime's directory of layers, and the image's layers relative to it.
 
     Both runtimes mount long lists from that directory, to stay within a page of options; so does a rehearsal.

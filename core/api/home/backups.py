@@ -11,7 +11,7 @@ from core.api.home.foreground import Outcome
 from core.api.home.printer import Printer
 from core.api.home.prompts import Passphrase
 from core.api.home.reports import Report
-from core.engine.cost import Cost
+from core.engine.downtime import Downtime
 from core.model.attachments.paths import Attachments
 from core.support.errors import Refusal
 
@@ -39,7 +39,7 @@ class WrittenBackup:
 
     message: str
     omitted: tuple[str, ...] | None
-    costs: tuple[Cost, ...] = ()
+    downtimes: tuple[Downtime, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,9 +1,9 @@
 """The events of a run, as the engine defines them."""
 
-from core.engine.cost import Cost, summarized
+from core.engine.downtime import Downtime, summarized
 from core.engine.events import (
     ApplyStarted,
-    CostsMeasured,
+    DowntimeMeasured,
     Event,
     EventsMissed,
     Outcome,
@@ -23,8 +23,8 @@ from core.engine.events import (
 
 __all__ = [
     "ApplyStarted",
-    "Cost",
-    "CostsMeasured",
+    "Downtime",
+    "DowntimeMeasured",
     "Event",
     "EventsMissed",
     "Outcome",

@@ -8,7 +8,7 @@ from typing import Protocol
 
 from core.api.home.losses import NOTHING_ACCEPTED, Consent
 from core.api.home.printer import Printer
-from core.engine.cost import Cost
+from core.engine.downtime import Downtime
 
 
 @dataclass(frozen=True, slots=True)
@@ -18,7 +18,7 @@ class Outcome:
     state: str
     message: str
     simulated: bool = False
-    costs: tuple[Cost, ...] = ()
+    downtimes: tuple[Downtime, ...] = ()
 
     @property
     def good(self) -> bool:

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Protocol
 
 from core.api.status import DeploymentStatus, ReportLine
-from core.engine.cost import Cost
+from core.engine.downtime import Downtime
 from core.engine.step import Loss
 from core.model.ports.opening import Opening
 
@@ -116,7 +116,7 @@ class RunRecord:
     document: str
     steps: tuple[StepRecord, ...]
     lines: tuple[ReportLine, ...]
-    costs: tuple[Cost, ...] = ()
+    costs: tuple[Downtime, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -24,7 +24,7 @@ class ObjectChange:
 
 
 @dataclass(frozen=True, slots=True)
-class Preview:
+class WritePreview:
     """What an undo or an apply would do; with a `refusal` it is not possible.
 
     `state` identifies the objects as they were when it was made.
@@ -68,7 +68,7 @@ class UndoApi(Protocol):
         """What is kept, newest first."""
         ...
 
-    async def preview(self, id: str) -> Preview:
+    async def preview(self, id: str) -> WritePreview:
         """What an undo would do; if it is refused or done, what it would have done right after the action."""
         ...
 
@@ -94,7 +94,7 @@ class Manifests:
 class ApplyApi(Protocol):
     """Creates and changes objects as `kubectl apply --server-side` does."""
 
-    async def preview(self, manifests: Manifests) -> Preview:
+    async def preview(self, manifests: Manifests) -> WritePreview:
         """What the server would make of them; nothing is changed.
 
         Raises:

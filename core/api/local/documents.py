@@ -51,7 +51,7 @@ def write_document(text: str, path: Path) -> Path:
 
 
 def replace_document(before: str, text: str, path: Path) -> None:
-    """Replace a file's text at once, with its byte-order mark and its line ends. Raises `Refusal` unless it is `before`."""
+    """Replace a file's text, with its byte-order mark and line ends. Raises `Refusal` unless it is `before`."""
     content = (target := path.resolve()).read_bytes()
     if decode_text(content) != before:
         raise Refusal("it was changed meanwhile", where=str(path), fix="nothing was written; try again")

@@ -8,7 +8,7 @@ from typing import Literal
 from core.api.home.backups import BackupLabel
 from core.api.home.runs import PlanStep
 from core.api.team.errors import Failure
-from core.engine.cost import Cost
+from core.engine.downtime import Downtime
 from core.engine.step import Loss
 
 TaskState = Literal["queued", "running", "succeeded", "failed", "cancelled", "refused", "interrupted"]
@@ -36,7 +36,7 @@ class Task:
     message: str = ""
     simulated: bool = False
     failure: Failure | None = None
-    costs: tuple[Cost, ...] = ()
+    costs: tuple[Downtime, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -64,8 +64,13 @@ from core.environment.restore.checks import (
     restore_targets,
 )
 from core.environment.restore.empty_volumes import empty_volume_losses, recovery_losses
-from core.environment.restore.rollback import former_document, record_former_versions, rolled_back, version_changes
 from core.environment.restore.stages import prepare_restores, recovery_stages, requested_restore_stages, restore_stages
+from core.environment.restore.undoing_upgrades import (
+    former_document,
+    record_former_versions,
+    rolled_back,
+    version_changes,
+)
 from core.model.attachments.paths import Attachments
 from core.operations.journaling import OpenEntry
 from core.store.buckets.path import Location

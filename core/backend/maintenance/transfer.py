@@ -30,7 +30,7 @@ from core.environment.backups.snapshots import take_snapshots
 from core.environment.backups.verification import verify_backup
 from core.environment.backups.volume_index import saved_volumes
 from core.environment.backups.writing import SAVING_VOLUMES, write_backup
-from core.environment.costs.witness import Interlude
+from core.environment.downtime.measuring import Measurement
 from core.environment.machine_ownership import claim_machines, refuse_foreign_machines
 from core.operations.journaling import OpenEntry
 from core.store.buckets.path import Location, require_new_file
@@ -72,7 +72,7 @@ class Transfer:
                 await context.observe()
                 contents = await choose_contents(context, component, report, with_volumes=with_volumes)
                 snapshots = [] if component in context.hosts else await take_snapshots(context, component, report)
-                interlude = Interlude(context, report)
+                interlude = Measurement(context, report)
                 async with interlude.during(SAVING_VOLUMES, mends=False) if contents.saved else nullcontext():
                     label = await write_backup(context, file, secret, snapshots, contents=contents, report=report)
                 record_contents(self._store, environment, contents, label.time)
@@ -84,7 +84,7 @@ class Transfer:
             if not label.is_restorable:
                 report(f"{file}: {ONLY_KEYS}", "warning")
                 entry.errors.append(ONLY_KEYS)
-        return WrittenBackup(entry.text, label.omitted or (), tuple(interlude.verdict.costs))
+        return WrittenBackup(entry.text, label.omitted or (), tuple(interlude.verdict.downtimes))
 
     async def request_backup(self, target: str, report: Report) -> str:
         """Have the machines of "ENVIRONMENT[/COMPONENT]" write a backup to the document's bucket; returns its name."""

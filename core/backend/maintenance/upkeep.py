@@ -12,12 +12,12 @@ from core.api.home.printer import Printer
 from core.backend.records import Records
 from core.backend.runs.foreground import ForegroundRuns
 from core.cluster.etcd.snapshots import cluster_of
-from core.engine.cost import combined
+from core.engine.downtime import combined
 from core.engine.lock import hold_lock
 from core.environment.backups.freshness import record_schedule
 from core.environment.backups.scheduled.keeping import keep_small_part
 from core.environment.backups.writing import SAVING_VOLUMES, scheduled_file, write_scheduled_backup
-from core.environment.costs.witness import Interlude
+from core.environment.downtime.measuring import Measurement
 from core.environment.machine_ownership import foreign_owners
 from core.environment.maintenance import MaintenanceSession, health_result, renewal_due
 from core.environment.rotation import refuse_rotation, renewal, rotation
@@ -78,10 +78,10 @@ class Maintenance:
             session.report(warning, "warning")
         session.record(health_result(status))
         entry.errors[:] = session.failed
-        simulated, costs = context.cloud.simulated, combined(session.costs)
+        simulated, downtimes = context.cloud.simulated, combined(session.downtimes)
         if session.failed:
-            return Outcome("failed", "\n".join(["needs attention:", *session.failed]), simulated, costs)
-        return Outcome("succeeded", f"{context.name} is well", simulated, costs)
+            return Outcome("failed", "\n".join(["needs attention:", *session.failed]), simulated, downtimes)
+        return Outcome("succeeded", f"{context.name} is well", simulated, downtimes)
 
     async def _back_up(self, session: MaintenanceSession, destination: Destination) -> str:
         """Write the backup under its own journal entry, because it counts even if another part fails."""
@@ -90,12 +90,12 @@ class Maintenance:
         options = [] if destination.volumes else ["--no-volumes"]
         command = shlex.join(["gondolier", "backup", name, str(file.absolute()), *options])
         with self._records.journal.entry("backup", environment=name, subject=name, command=command) as entry:
-            interlude = Interlude(session.context, session.report)
+            interlude = Measurement(session.context, session.report)
             async with interlude.during(SAVING_VOLUMES, mends=False) if destination.volumes else nullcontext():
                 entry.text = await write_scheduled_backup(
                     session.context, file, session.snapshots, destination, session.retention, report=session.report
                 )
-            session.costs += interlude.verdict.costs
+            session.downtimes += interlude.verdict.downtimes
             if interlude.verdict.trouble:
                 session.fail("", interlude.verdict.trouble)
             unsaved = session.context.clusters.keys() - set(map(cluster_of, session.snapshots))
@@ -112,7 +112,7 @@ class Maintenance:
         except (Trouble, OSError) as trouble:
             session.fail("", f"certificates were not renewed: {trouble}")
             return None
-        session.costs += outcome.costs
+        session.downtimes += outcome.downtimes
         if not outcome.good:
             session.failed.append(outcome.message)
         return outcome

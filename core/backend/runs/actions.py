@@ -7,7 +7,7 @@ from contextlib import asynccontextmanager
 
 from core.actions.declared import ROLLBACKS, UPKEEP
 from core.backend.records import Records
-from core.environment.applications.roll_back import as_running, refuse_unfinished, rolled_back
+from core.environment.applications.earlier_versions import as_running, refuse_unfinished, rolled_back
 from core.environment.context import EnvironmentContext
 from core.environment.plan.volumes import nodes_with_data
 from core.environment.restricted_deployment import stored_choice

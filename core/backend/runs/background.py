@@ -33,7 +33,7 @@ from core.engine.events import Event
 from core.engine.lock import require_no_active_run
 from core.engine.run_socket import follow, request_cancel, request_pause
 from core.engine.step import Loss
-from core.environment.applications.roll_back import deployed_versions
+from core.environment.applications.earlier_versions import deployed_versions
 from core.environment.plan.graph import planned_steps
 from core.environment.runs import LIVE
 from core.environment.upkeep import Upkeep

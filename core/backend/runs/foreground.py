@@ -33,7 +33,7 @@ from core.engine.witness import NO_WITNESS, Witness
 from core.environment.alerts.marks import marking_run
 from core.environment.backups.scheduled.keeping import KeysFirst, keep_small_part
 from core.environment.context import EnvironmentContext
-from core.environment.costs.witness import Visitors
+from core.environment.downtime.measuring import DowntimeMeter
 from core.environment.machine_ownership import foreign_owners, refuse_destruction, refuse_foreign_machines
 from core.environment.plan.preflight import refuse_early
 from core.environment.plan.staged_upgrade import choose_nodes
@@ -216,7 +216,7 @@ class ForegroundRuns:
 
         It loses nothing but what `consent` names, and ends when the published ports answer.
         """
-        witness = KeysFirst(context.store, context.name, Visitors(context))
+        witness = KeysFirst(context.store, context.name, DowntimeMeter(context))
         async with marking_run(context):
             outcome = await self._follow(
                 run, printer, entry, consent, simulated=context.cloud.simulated, witness=witness

@@ -72,7 +72,7 @@ async def _backup(backend: BackendApi, environment: str, order: Order, printer: 
     written = await backend.transfer.backup(
         target, location(order.file), passphrase, _report_to(printer), with_volumes=order.volumes
     )
-    return Outcome("succeeded", written.message, costs=written.costs)
+    return Outcome("succeeded", written.message, downtimes=written.downtimes)
 
 
 async def _export(backend: BackendApi, environment: str, order: Order, printer: Printer) -> Outcome:

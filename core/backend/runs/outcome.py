@@ -11,11 +11,11 @@ from core.engine.graph_run import Result
 def outcome_of(result: Result, *, simulated: bool) -> Outcome:
     """The outcome in a sentence that names what failed and what to do."""
     if result.state == "succeeded":
-        return Outcome("succeeded", f"finished: {_describe_counts(result.counts)}", simulated, result.costs)
+        return Outcome("succeeded", f"finished: {_describe_counts(result.counts)}", simulated, result.downtimes)
     parts = [result.trouble] if result.trouble else []
     parts += [f"{failure.target}: {failure.title}: {failure.text}" for failure in result.failed]
     message = "\n".join([f"{result.state}:", *parts]) if parts else result.state
-    return Outcome(result.state, message, simulated, result.costs)
+    return Outcome(result.state, message, simulated, result.downtimes)
 
 
 def _describe_counts(counts: Mapping[str, int]) -> str:

@@ -71,7 +71,7 @@ class BackgroundProcess:
         if (ending := self._ending) is not None:
             if ending.failure:
                 raise error_of(ending.failure)
-            return Outcome(ending.state, ending.message, ending.simulated, ending.costs)
+            return Outcome(ending.state, ending.message, ending.simulated, ending.downtimes)
         if self._process.returncode == -signal.SIGTERM:
             return Outcome("cancelled", "cancelled")
         what = f"the run ended with {self._process.returncode}"

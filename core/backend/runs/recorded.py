@@ -9,9 +9,9 @@ import msgspec
 
 from core.api.home.runs import RunRecord, StepRecord
 from core.api.status import ReportLine
-from core.engine.cost import Cost
-from core.store.costs import stored_costs
+from core.engine.downtime import Downtime
 from core.store.deployments import Deployment
+from core.store.downtime import stored_downtime
 from core.store.journal import JournalEntry
 from core.store.lines import LineRecord
 from core.store.store import Store
@@ -25,8 +25,8 @@ def recorded_run(store: Store, deployment: Deployment) -> RunRecord:
     for entry in store.journal.of(deployment.id):
         entries.setdefault(entry.step, []).append(entry)
     steps = tuple(_record(step_entries) for step_entries in entries.values())
-    costs = msgspec.convert(stored_costs(store, deployment), decodable(tuple[Cost, ...]))
-    return RunRecord(deployment.number, deployment.document, steps, lines, costs)
+    downtimes = msgspec.convert(stored_downtime(store, deployment), decodable(tuple[Downtime, ...]))
+    return RunRecord(deployment.number, deployment.document, steps, lines, downtimes)
 
 
 def report_line(line: LineRecord) -> ReportLine:

@@ -16,12 +16,12 @@ from core.backend.runs.foreground import ForegroundRuns
 from core.cluster.nodes.spreading import spread
 from core.cluster.updates.displaced import note_all_displaced
 from core.cluster.updates.node_update import is_ready
-from core.engine.cost import combined
+from core.engine.downtime import combined
 from core.engine.lock import hold_lock
 from core.engine.step import Level
 from core.engine.witness import Verdict
 from core.environment.context import EnvironmentContext
-from core.environment.costs.witness import Interlude
+from core.environment.downtime.measuring import Measurement
 from core.environment.kinds import KINDS
 from core.environment.kinds.probing import PROBE_TIMEOUT
 from core.environment.machine_ownership import refuse_foreign_machines
@@ -82,7 +82,7 @@ class MachineRepair:
     async def _repair(self, context: EnvironmentContext) -> Outcome:
         if (status := await self._status_if_away(context)) is None:
             return Outcome("succeeded", f"{self.machine} is back by itself", context.cloud.simulated)
-        restart = Interlude(context, self._report)
+        restart = Measurement(context, self._report)
         try:
             async with restart.during(f"{self.machine} restarted"):
                 if await self._restart(context):
@@ -147,11 +147,11 @@ class MachineRepair:
         limit, place = partial(limit_to_replacement, machine=self.machine), f"{self.cluster}/{self.machine}"
         outcome = await self.foreground.act(self.environment, place, REPLACE, self.printer, prepare=limit)
         if outcome.state == "failed":
-            return replace(self._left_to_a_person(context, outcome.message), costs=outcome.costs)
+            return replace(self._left_to_a_person(context, outcome.message), downtimes=outcome.downtimes)
         if not outcome.good:
             return outcome
         await context.observe(PROBE_TIMEOUT)
-        spreading = Interlude(context, self._report)
+        spreading = Measurement(context, self._report)
         async with spreading.during(f"the replicas of {self.cluster} were spread"):
             await self._spread(context)
         return _with_verdict(replace(outcome, message=f"{self.machine} was replaced"), spreading.verdict)
@@ -168,7 +168,7 @@ class MachineRepair:
 
 def _with_verdict(outcome: Outcome, verdict: Verdict) -> Outcome:
     """Add what a part of the repair has cost; a repair after which visitors are not served has failed."""
-    outcome = replace(outcome, costs=combined([*verdict.costs, *outcome.costs]))
+    outcome = replace(outcome, downtimes=combined([*verdict.downtimes, *outcome.downtimes]))
     return (
         replace(outcome, state="failed", message=f"{outcome.message}, but {verdict.trouble}")
         if verdict.trouble

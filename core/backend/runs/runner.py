@@ -19,7 +19,7 @@ from core.api.team.errors import Failure, failure_of
 from core.api.team.tasks import TaskState
 from core.backend.runs.foreground import ForegroundRuns
 from core.engine.consent import Consent
-from core.engine.cost import Cost
+from core.engine.downtime import Downtime
 from core.engine.plan import describe_error
 from core.engine.tracebacks import log_traceback
 from core.model.problem import DocumentError
@@ -35,7 +35,7 @@ class Ending:
     message: str
     simulated: bool = False
     failure: Failure | None = None
-    costs: tuple[Cost, ...] = ()
+    downtimes: tuple[Downtime, ...] = ()
 
 
 def start_process(
@@ -106,4 +106,4 @@ class Runner:
             return Ending("refused" if is_refused else "failed", str(error), failure=failure_of(error))
         except Exception as error:
             return Ending("failed", f"{describe_error(error)} – {log_traceback(self._log, 'run', error)}")
-        return Ending(cast("TaskState", outcome.state), outcome.message, outcome.simulated, costs=outcome.costs)
+        return Ending(cast("TaskState", outcome.state), outcome.message, outcome.simulated, downtimes=outcome.downtimes)

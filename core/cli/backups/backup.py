@@ -52,7 +52,7 @@ def backup(target: str, file: Location | None, volumes: bool, passphrase_file: P
     written = run(
         lambda backend: backend.transfer.backup(target, file, passphrase, print_progress, with_volumes=volumes)
     )
-    fields = {"file": str(file), "omitted": written.omitted, "costs": [*map(asdict, written.costs)]}
+    fields = {"file": str(file), "omitted": written.omitted, "costs": [*map(asdict, written.downtimes)]}
     print_result(written.message, as_json=as_json, environment=target.partition("/")[0], **fields)
 
 

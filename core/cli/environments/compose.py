@@ -7,7 +7,7 @@ from typing import Any
 
 import click
 
-from core.api.home.proposals import ProposalRequest
+from core.api.home.init import InitRequest
 from core.cli.arguments import UserPath
 from core.cli.environments.init import Findings, web_option
 from core.cli.output import print_data, say
@@ -30,10 +30,10 @@ def compose(as_json: bool, **options: Any) -> None:
     \b
       gondolier compose compose.yaml > trial.yaml
     """
-    request, findings = ProposalRequest("", **options), Findings()
+    request, findings = InitRequest("", **options), Findings()
     if request.web and not request.domain:
         raise click.UsageError("--web needs --domain")
-    text = run(lambda backend: backend.proposals.propose(request, findings.show), local=True)
+    text = run(lambda backend: backend.init.propose(request, findings.show), local=True)
     say(err=True)
     if as_json:
         print_json({"document": text, "findings": list(map(asdict, findings.shown))})

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 import click
 from click.core import ParameterSource
 
-from core.api.home.proposals import ROLES, Finding, Inquiry, ProposalRequest
+from core.api.home.init import ROLES, InitFinding, InitRequest, Inquiry
 from core.cli.arguments import Choice, UserPath
 from core.cli.environments.document_files import read_document_file
 from core.cli.output import print_data, say
@@ -99,7 +99,7 @@ def init(
     """
     from core.cli.prompts import at_terminal
 
-    request, findings = ProposalRequest(**options), Findings()
+    request, findings = InitRequest(**options), Findings()
     _check_combination(request, source, add_to)
     with reporting_errors():
         request = _with_files(request, source, add_to)
@@ -118,7 +118,7 @@ def init(
     print_result(message, as_json=as_json, environment=request.environment, **fields)
 
 
-def _check_combination(request: ProposalRequest, source: str | None, add_to: str | None) -> None:
+def _check_combination(request: InitRequest, source: str | None, add_to: str | None) -> None:
     if source and request.destinations:
         raise click.UsageError("name the machines either with --from or as arguments")
     if request.web and not (request.compose and request.domain):
@@ -130,7 +130,7 @@ def _check_combination(request: ProposalRequest, source: str | None, add_to: str
             raise click.UsageError(f"{option.opts[-1]} is for a new document, and does not go with --add-to")
 
 
-def _with_files(request: ProposalRequest, source: str | None, add_to: str | None) -> ProposalRequest:
+def _with_files(request: InitRequest, source: str | None, add_to: str | None) -> InitRequest:
     from core.api.local.documents import listing_text
     from core.model.document import parse
 
@@ -147,10 +147,10 @@ class Findings:
     """Prints findings on standard error, below their subjects."""
 
     def __init__(self) -> None:
-        self.shown: list[Finding] = []
+        self.shown: list[InitFinding] = []
         self._subject = ""
 
-    def show(self, finding: Finding) -> None:
+    def show(self, finding: InitFinding) -> None:
         if finding.subject != self._subject:
             say(("" if self._subject else "\n") + clean_line(finding.subject), err=True)
         say(f"  {clean_line(finding.line)}", err=True)
@@ -164,7 +164,7 @@ class Findings:
 
 async def _write(
     backend: BackendApi,
-    request: ProposalRequest,
+    request: InitRequest,
     target: Path | None,
     findings: Findings,
     *,
@@ -179,7 +179,7 @@ async def _write(
     if asking and not (request.has_machines or request.cloud):
         request = await _ask_where(backend, request)
     _check_usage(request)
-    text = await backend.proposals.propose(request, findings.show, findings.ask if asking else None)
+    text = await backend.init.propose(request, findings.show, findings.ask if asking else None)
     if target and not in_place:
         write_document(text, target)
     elif target and request.document not in (None, text):
@@ -187,7 +187,7 @@ async def _write(
     return text
 
 
-def _check_usage(request: ProposalRequest) -> None:
+def _check_usage(request: InitRequest) -> None:
     if request.has_machines == bool(request.cloud):
         raise click.UsageError("name either machines, such as root@203.0.113.7 or with --from, or a cloud with --cloud")
     if request.passphrase_file and not (request.backups or "backups.bucket" in request.settings):
@@ -197,10 +197,10 @@ def _check_usage(request: ProposalRequest) -> None:
             raise click.UsageError(f"{option.opts[-1]} {'does not go with' if request.cloud else 'needs'} --cloud")
 
 
-async def _ask_where(backend: BackendApi, request: ProposalRequest) -> ProposalRequest:
+async def _ask_where(backend: BackendApi, request: InitRequest) -> InitRequest:
     from core.model.destinations import destinations_problem, split_destinations
 
-    sources, is_new = await backend.proposals.sources(), request.document is None
+    sources, is_new = await backend.init.sources(), request.document is None
     clouds = sources.clouds if is_new else ()
     explanation = (
         f"Name your machines as for ssh, such as root@203.0.113.7{', or one cloud' * is_new}.",

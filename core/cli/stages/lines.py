@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from core.agent.common.periods import format_duration
 from core.api.status import EndpointStatus, strip_name
 from core.progress.addresses import owner_of, widest_endpoints
-from core.progress.run_view import RunView, State, StepView, cost_state
+from core.progress.run_view import RunView, State, StepView, downtime_state
 from core.progress.stage_progress import StageProgress, stage_progress
 
 Piece = tuple[str, str]
@@ -35,9 +35,9 @@ def live_lines(environment: str, run: RunView, now: float, height: int) -> list[
     On a short terminal, only the working and the failed stages are listed.
     """
     lines = run_lines(environment, run, now)
-    if len(lines) + (8 if run.failed else 4) + (3 if run.costs else 0) > height:
+    if len(lines) + (8 if run.failed else 4) + (3 if run.downtimes else 0) > height:
         lines[1:] = (_stage(run, stage) for stage in _stages(run, now) if stage.state in ("working", "failed"))
-    lines += cost_lines(run, max(1, min(_MOST_STEPS, height - len(lines) - 8)))
+    lines += downtime_lines(run, max(1, min(_MOST_STEPS, height - len(lines) - 8)))
     if len(lines) + 8 <= height:
         lines += _section("Failed", run.failed, now, (height - len(lines)) // 2)
     lines += _section("Waiting for", run.awaited(now), now, height - len(lines))
@@ -46,12 +46,12 @@ def live_lines(environment: str, run: RunView, now: float, height: int) -> list[
     return lines[:height]
 
 
-def cost_lines(run: RunView, most: int | None = None) -> list[Line]:
-    """What the run costs visitors, the worst first."""
-    if not (listed := run.costs[:most]):
+def downtime_lines(run: RunView, most: int | None = None) -> list[Line]:
+    """The run's downtimes, the worst first."""
+    if not (listed := run.downtimes[:most]):
         return []
-    count = f"  {len(listed)} of {len(run.costs)}" if len(listed) < len(run.costs) else ""
-    lines = ((MARKS[cost_state(cost)], (f" {cost.text}", "")) for cost in listed)
+    count = f"  {len(listed)} of {len(run.downtimes)}" if len(listed) < len(run.downtimes) else ""
+    lines = ((MARKS[downtime_state(downtime)], (f" {downtime.text}", "")) for downtime in listed)
     return [(), (("Visitors", "bold"), (count, "dim")), *lines]
 
 

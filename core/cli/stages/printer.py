@@ -14,7 +14,7 @@ from core.api.home.runs import RunRecord
 from core.api.status import DeploymentStatus, ReportLine
 from core.cli.output import PlainPrinter, say
 from core.cli.stages.display import Display
-from core.cli.stages.lines import address_lines, cost_lines, live_lines, report_line, run_lines
+from core.cli.stages.lines import address_lines, downtime_lines, live_lines, report_line, run_lines
 from core.progress.run_view import RunView, is_notable
 from core.support.errors import Trouble
 
@@ -108,4 +108,4 @@ class TerminalPrinter(PlainPrinter):
     def _finish(self, run: RunView) -> None:
         self.leave()
         self._ended = run.deployment
-        self._display.keep([*run_lines(self._environment, run, time.time()), *cost_lines(run), ()])
+        self._display.keep([*run_lines(self._environment, run, time.time()), *downtime_lines(run), ()])

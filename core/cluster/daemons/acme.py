@@ -14,7 +14,7 @@ import yaml
 
 from core.agent.alerts import settings as alerts
 from core.agent.backups import settings as backups
-from core.agent.certificates.settings import CHALLENGES, NAME, PORT, Settings
+from core.agent.certificates.settings import CHALLENGES, NAME, PORT, AcmeSettings
 from core.agent.common.probe import concrete_name
 from core.cluster.daemons.alerts import alerts_file
 from core.cluster.daemons.gateway import balancer_addresses
@@ -96,7 +96,9 @@ def _credentials(blueprint: Blueprint, node: Node, environment: str) -> Iterator
 
 def _acme_files(blueprint: Blueprint, node: Node, acme: Acme) -> Iterator[File]:
     machine, external = (node.name, blueprint.address(node), blueprint.server(node), _LEGO), acme.external_account
-    settings = Settings(*machine, acme.directory, acme.email, account_name(acme), external.key_id if external else "")
+    settings = AcmeSettings(
+        *machine, acme.directory, acme.email, account_name(acme), external.key_id if external else ""
+    )
     if dns := acme.dns:
         texts, secrets = _dns_variables(dns)
         settings = replace(settings, dns_provider=dns.provider, dns_variables=texts, dns_resolvers=[*dns.resolvers])

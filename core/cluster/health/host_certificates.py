@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 from datetime import datetime
 
-from core.agent.certificates.schedule import RATE_LIMITED, Status, problem_of, statuses_in
+from core.agent.certificates.schedule import RATE_LIMITED, CertificateStatus, problem_of, statuses_in
 from core.agent.certificates.settings import CONFIG_MAP, LEASE, NAME, PORT
 from core.agent.common.probe import concrete_name
 from core.api.health import HOST_CERTIFICATES_VALID
@@ -38,7 +38,7 @@ This is far longer than an order takes, because clocks may differ.
 class Finding:
     """The assessment of one host name's certificate; `reason` is empty if all is well."""
 
-    status: Status
+    status: CertificateStatus
     reason: str
     text: str
 
@@ -78,7 +78,7 @@ async def observe_hosts(context: ClusterContext, acme: Acme) -> dict[str, Findin
     statuses, addresses = statuses_in(data, account), {*json.loads(data["gateways"]).values()}
     gateways = Gateways(addresses, gateways_ipv6(context), is_lets_encrypt(acme.directory) and not acme.dns)
     hosts = json.loads(data["hosts"])
-    return {host: judge(host, statuses.get(host, Status(account)), gateways, time.time()) for host in hosts}
+    return {host: judge(host, statuses.get(host, CertificateStatus(account)), gateways, time.time()) for host in hosts}
 
 
 def hosts_condition(findings: Mapping[str, Finding], environment: str, *, is_running: bool) -> ConditionStatus:
@@ -100,7 +100,7 @@ def hosts_condition(findings: Mapping[str, Finding], environment: str, *, is_run
     )
 
 
-def judge(host: str, status: Status, gateways: Gateways, now: float) -> Finding:
+def judge(host: str, status: CertificateStatus, gateways: Gateways, now: float) -> Finding:
     """Turn an agent's status of a host name into a finding for the user."""
     tense = "expired on" if status.ends <= now else "is valid until"
     fact = f"the certificate {tense} {_date(status.ends)}" if status.ends else "no certificate yet"
@@ -108,7 +108,7 @@ def judge(host: str, status: Status, gateways: Gateways, now: float) -> Finding:
     return Finding(status, problem_of(status, now), redact(clean_line(text)))
 
 
-def _cause(host: str, status: Status, gateways: Gateways) -> str:
+def _cause(host: str, status: CertificateStatus, gateways: Gateways) -> str:
     records = _router(gateways) if gateways.is_private and gateways.from_internet else _records(host, gateways)
     return {
         "Pending": f"{NAME} on the control planes has not reported on it",
@@ -121,7 +121,7 @@ def _cause(host: str, status: Status, gateways: Gateways) -> str:
     }.get(status.state, "")
 
 
-def _failure(host: str, status: Status, gateways: Gateways) -> Iterator[str]:
+def _failure(host: str, status: CertificateStatus, gateways: Gateways) -> Iterator[str]:
     if RATE_LIMITED in status.error:
         yield f"the authority's rate limit is reached: {status.error.partition(RATE_LIMITED)[2].lstrip(' :')}"
     else:
@@ -131,7 +131,7 @@ def _failure(host: str, status: Status, gateways: Gateways) -> Iterator[str]:
         yield f"the next attempt is at {_date(status.retry)}{sooner}"
 
 
-def _advice_on_ipv4(host: str, status: Status, gateways: Gateways) -> Iterator[str]:
+def _advice_on_ipv4(host: str, status: CertificateStatus, gateways: Gateways) -> Iterator[str]:
     """A router that does not loop back cannot be told from a stranger's address."""
     strays = [address for address in status.strays if ":" not in address]
     if gateways.is_private and not all(map(is_private_address, strays)):
@@ -145,7 +145,7 @@ def _advice_on_ipv4(host: str, status: Status, gateways: Gateways) -> Iterator[s
         yield f"the name leads to {', '.join(strays)}; set {_records(host, gateways)}"
 
 
-def _advice_on_ipv6(host: str, status: Status, gateways: Gateways) -> Iterator[str]:
+def _advice_on_ipv6(host: str, status: CertificateStatus, gateways: Gateways) -> Iterator[str]:
     """Let's Encrypt tries IPv4 only if IPv6 has timed out (letsencrypt.org/docs/ipv6-support)."""
     if strays := [address for address in status.strays if ":" in address and address not in gateways.ipv6]:
         instead = f", or set {', '.join(dns_records(host, (), gateways.ipv6))}" if gateways.ipv6 else ""

@@ -22,7 +22,7 @@ _log = logging.getLogger(__name__)
 
 @asynccontextmanager
 async def marking_run(context: EnvironmentContext) -> AsyncIterator[None]:
-    """While this lasts, the machines raise no alarm, since a run reports its costs, and begin no scheduled backup."""
+    """While this lasts, the machines raise no alarm, since a run reports downtime, and begin no scheduled backup."""
     marked: set[tuple[str, str]] = set()
 
     async def keep_marked(machine: str, mark: str) -> None:

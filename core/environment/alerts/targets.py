@@ -16,8 +16,8 @@ from core.cluster.spec.blueprint import Quirks
 from core.engine.step import Change, Step
 from core.environment.backups.scheduled.savers import savers
 from core.environment.context import EnvironmentContext
-from core.environment.visits.route import Route
-from core.environment.visits.routes import entrances, find_routes
+from core.environment.http_checks.route import Route
+from core.environment.http_checks.routes import entrances, find_routes
 from core.machines.state import DesiredState, File
 from core.model.phases import Phase
 from core.model.schema.release import HelmRelease

@@ -11,7 +11,7 @@ from core.cluster.context import ClusterContext
 from core.cluster.volumes.local import local_volumes
 from core.environment.anonymous_volumes.records import (
     AnonymousVolume,
-    Destination,
+    MigrationTarget,
     advice_for,
     is_anonymous,
     is_expendable,
@@ -86,7 +86,7 @@ class _Node:
             return volume.unmovable(advice_for(pod, application, path))
         if root := await self._directory_of(nested):
             return replace(
-                volume, destination=Destination(Subdirectory(root, nested.subdirectory), nested.parent, nested)
+                volume, destination=MigrationTarget(Subdirectory(root, nested.subdirectory), nested.parent, nested)
             )
         return volume.unmovable("to keep it, give its volume a new claim with a `size`, and no `storage_class`")
 

@@ -9,7 +9,7 @@ from typing import Any
 
 from core.environment.anonymous_volumes.records import (
     AnonymousVolume,
-    Destination,
+    MigrationTarget,
     advice_for,
     is_anonymous,
     is_expendable,
@@ -63,7 +63,7 @@ def _undeclared(details: Mapping[str, Any]) -> list[Mapping[str, Any]]:
     return [mount for mount in anonymous if enclosing(mount["Destination"], [*declared, *temporary]) not in temporary]
 
 
-async def _mounted(engine: Engine, mounts: Sequence[Mapping[str, Any]], path: str) -> Destination | None:
+async def _mounted(engine: Engine, mounts: Sequence[Mapping[str, Any]], path: str) -> MigrationTarget | None:
     """The place in the claim or host path that the container has around a path."""
     named = {mount["Destination"]: mount for mount in mounts if not is_anonymous(mount["Source"])}
     mount = named.get(enclosing(path, named) or "")
@@ -74,12 +74,12 @@ async def _mounted(engine: Engine, mounts: Sequence[Mapping[str, Any]], path: st
     return within_mount(path, mount["Destination"], source) if source else None
 
 
-async def _declared(engine: Engine, application: Application | None, volume: AnonymousVolume) -> Destination | None:
+async def _declared(engine: Engine, application: Application | None, volume: AnonymousVolume) -> MigrationTarget | None:
     """The place in a volume that the document has, and the container has not."""
     if not (nested := application and persistent_place(application, volume.path)):
         return None
     place = await subdirectory_of(engine, nested) or await _in_new_volume(engine, nested, volume.directory)
-    return Destination(place, nested.parent, nested) if place else None
+    return MigrationTarget(place, nested.parent, nested) if place else None
 
 
 async def _in_new_volume(engine: Engine, nested: NestedVolume, neighbour: str) -> Subdirectory | None:

@@ -18,7 +18,7 @@ _DIRECTORY = re.compile(r"/volumes/[0-9a-f]{64}(/_data)?$")
 
 
 @dataclass(frozen=True, slots=True)
-class Destination:
+class MigrationTarget:
     """Where the data belongs: into a volume that the container has at `parent`, or into a newly `declared` one."""
 
     place: Subdirectory
@@ -41,7 +41,7 @@ class AnonymousVolume:
     container: str
     path: str
     directory: str
-    destination: Destination | None = None
+    destination: MigrationTarget | None = None
     advice: str = ""
     has_data: bool = True
     is_foreign: bool = False
@@ -70,9 +70,9 @@ def is_anonymous(directory: str) -> bool:
     return _DIRECTORY.search(directory) is not None
 
 
-def within_mount(path: str, parent: str, source: str) -> Destination:
+def within_mount(path: str, parent: str, source: str) -> MigrationTarget:
     """The destination of a path below a directory of the machine that the container has mounted at `parent`."""
-    return Destination(Subdirectory(source, posixpath.relpath(path, parent)), parent)
+    return MigrationTarget(Subdirectory(source, posixpath.relpath(path, parent)), parent)
 
 
 def advice_for(component: str, application: Application | None, path: str) -> str:

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from core.actions.declared import ROLLBACK
 from core.api.home.applications import ApplicationProfile, JobProfile, PortProfile, Profile, WayBack
 from core.catalogue.kept_images import expand_as_deployed
-from core.environment.applications.roll_back import deployed_versions, rolled_back
+from core.environment.applications.earlier_versions import deployed_versions, rolled_back
 from core.model.audience import Audience, audience_of
 from core.model.environment import Environment
 from core.model.ports.connections import application_hosts

@@ -7,13 +7,13 @@ from collections.abc import Awaitable, Callable, Sequence
 
 from core.agent.common.quantities import size_text
 from core.engine.step import Report
-from core.environment.anonymous_volumes.records import AnonymousVolume, Destination
+from core.environment.anonymous_volumes.records import AnonymousVolume, MigrationTarget
 from core.machines.directory_trees import free_bytes, run_on_tree
 from core.machines.ssh.connection import Connection
 from core.machines.subdirectories import fill, nest
 from core.support.errors import Refusal
 
-Move = tuple[AnonymousVolume, Destination]
+Move = tuple[AnonymousVolume, MigrationTarget]
 
 _RESERVE = 1 << 30
 """Bytes that stay free; below them, a kubelet evicts pods."""

@@ -17,7 +17,7 @@ from core.model.schema.release import HelmRelease
 from core.workloads.manifests.live import find_live
 from core.workloads.manifests.readiness import applications_of, unready, workloads_of
 from core.workloads.pods.context import WorkloadContext
-from core.workloads.releases.installed import DESCRIPTION, Installed, find_installed, release_ref
+from core.workloads.releases.installed import DESCRIPTION, InstalledRelease, find_installed, release_ref
 from core.workloads.releases.jobs import job_conditions
 from core.workloads.tenant import Tenant
 
@@ -74,7 +74,7 @@ async def _observed(tenant: Tenant, release: HelmRelease, cluster: Cluster) -> C
     )
 
 
-def _condition(installed: Installed, problems: list[str]) -> ConditionStatus:
+def _condition(installed: InstalledRelease, problems: list[str]) -> ConditionStatus:
     newest = installed.newest
     if newest.status != "deployed":
         return ConditionStatus("Ready", "False", "NotDeployed", f"revision {newest.number} is {newest.status}")

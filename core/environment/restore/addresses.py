@@ -7,7 +7,7 @@ from collections.abc import Collection
 from core.cluster.dns_records import dns_records, gateways_ipv6
 from core.environment.checks.permitted_changes import deployed_declaration
 from core.environment.context import EnvironmentContext
-from core.environment.visits.routes import entrances, find_routes
+from core.environment.http_checks.routes import entrances, find_routes
 
 
 def public_addresses(context: EnvironmentContext) -> set[str]:

@@ -26,7 +26,7 @@ from core.store.environments import EnvironmentRecord
 from core.support.errors import Trouble
 
 if TYPE_CHECKING:
-    from core.environment.visits.pace import Pace
+    from core.environment.http_checks.rate_limits import RateLimit
 
 
 def declared_status(record: EnvironmentRecord, environment: Environment | None) -> EnvironmentStatus:
@@ -58,7 +58,7 @@ def declared_status(record: EnvironmentRecord, environment: Environment | None) 
 
 
 async def live_status(
-    context: EnvironmentContext, record: EnvironmentRecord, pace: Pace | None = None
+    context: EnvironmentContext, record: EnvironmentRecord, pace: RateLimit | None = None
 ) -> EnvironmentStatus:
     """The current status of every component; what does not answer becomes a condition."""
     status = with_health(replace(await _observed(context, record, pace), cause=""))
@@ -69,7 +69,9 @@ async def live_status(
     return await with_diagnosis(context, status)
 
 
-async def _observed(context: EnvironmentContext, record: EnvironmentRecord, pace: Pace | None) -> EnvironmentStatus:
+async def _observed(
+    context: EnvironmentContext, record: EnvironmentRecord, pace: RateLimit | None
+) -> EnvironmentStatus:
     conditions = backup_conditions(context.store, record.name, time.time())
     conditions += small_part_conditions(context.store, record.name)
     declared = replace(declared_status(record, context.environment), conditions=conditions)
@@ -85,8 +87,8 @@ async def _observed(context: EnvironmentContext, record: EnvironmentRecord, pace
             for component in context.environment.components
         )
         return replace(declared, components=unseen, trouble=str(trouble) or "the provider does not answer")
+    from core.environment.http_checks.evidence import gather_evidence, still_valid, with_evidence
     from core.environment.status.workloads import survey_clusters, with_faults
-    from core.environment.visits.evidence import gather_evidence, still_valid, with_evidence
 
     probes = asyncio.gather(*(_probe(context, component) for component in context.environment.components))
     parts, evidence, statuses, data, surveys = await asyncio.gather(

@@ -15,7 +15,7 @@ from core.api.objects import Kind
 from core.kube.changes.fields import differences
 from core.kube.changes.objects import fields_change
 from core.kube.changes.subjects import Subject
-from core.kube.changes.traces import ManagedMetadata
+from core.kube.changes.traces import TracedMetadata
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.rows import Part
@@ -28,12 +28,12 @@ class _ReplicaSetSpec(Part, frozen=True):
 
 
 class _ReplicaSet(Part, frozen=True):
-    metadata: ManagedMetadata
+    metadata: TracedMetadata
     spec: _ReplicaSetSpec = _ReplicaSetSpec()
 
 
 class _ControllerRevision(Part, frozen=True):
-    metadata: ManagedMetadata
+    metadata: TracedMetadata
     revision: int = 0
     data: msgspec.Raw = msgspec.Raw(b"{}")
 
@@ -98,7 +98,7 @@ def _from_controller_revision(revision: _ControllerRevision) -> list[TemplateRev
     return [TemplateRevision(revision.revision, _created(revision.metadata), template)]
 
 
-def _created(metadata: ManagedMetadata) -> float:
+def _created(metadata: TracedMetadata) -> float:
     return metadata.creation_timestamp.timestamp() if metadata.creation_timestamp else 0.0
 
 

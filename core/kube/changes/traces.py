@@ -17,7 +17,7 @@ from core.kube.client.decoding import ListMeta, TableRows, TypedRows, decode
 from core.kube.rows import Annotations, Metadata, Part
 
 
-class Manager(Part, frozen=True):
+class TracedManager(Part, frozen=True):
     """Who manages which fields of an object, and when it last changed one of them.
 
     k8s.io/apimachinery/pkg/apis/meta/v1/types.go, `ManagedFieldsEntry`.
@@ -36,11 +36,11 @@ class _Annotations(Annotations, frozen=True):
     earlier: str = msgspec.field(default="", name="deployment.kubernetes.io/revision-history")
 
 
-class ManagedMetadata(Metadata, frozen=True):
+class TracedMetadata(Metadata, frozen=True):
     """Metadata with the managers of fields."""
 
     annotations: _Annotations = _Annotations()
-    managed_fields: tuple[Manager, ...] = ()
+    managed_fields: tuple[TracedManager, ...] = ()
 
 
 class Edit(msgspec.Struct, frozen=True, gc=False):
@@ -84,7 +84,7 @@ class Ended(Part, frozen=True):
     finished_at: datetime | None = None
 
 
-class State(Part, frozen=True):
+class TracedState(Part, frozen=True):
     """The state of a container, if it has ended."""
 
     terminated: Ended | None = None
@@ -95,8 +95,8 @@ class ContainerTrace(Part, frozen=True):
 
     name: str
     restart_count: int = 0
-    state: State = State()
-    last_state: State = State()
+    state: TracedState = TracedState()
+    last_state: TracedState = TracedState()
 
 
 class PodTraceStatus(Part, frozen=True):
@@ -126,7 +126,7 @@ class _NodeStatus(Part, frozen=True):
 
 
 class _Node(Part, frozen=True):
-    metadata: ManagedMetadata
+    metadata: TracedMetadata
     spec: _NodeSpec = _NodeSpec()
     status: _NodeStatus = _NodeStatus()
 
@@ -161,7 +161,7 @@ class _Progress(Part, frozen=True):
 
 
 class _Manifest(Part, frozen=True):
-    metadata: ManagedMetadata
+    metadata: TracedMetadata
     spec: msgspec.Raw = msgspec.Raw(b"{}")
 
 
@@ -216,7 +216,7 @@ def manifest_rows(since: float) -> TypedRows[Any]:
 
 
 class _Object(msgspec.Struct, frozen=True):
-    metadata: ManagedMetadata
+    metadata: TracedMetadata
 
 
 class _Row(msgspec.Struct, frozen=True):
@@ -246,7 +246,7 @@ class MetadataTraceRows(TableRows):
         return self.rows(decode(body, _Table).rows or ())[0]
 
 
-def _split(metadata: ManagedMetadata, since: float) -> tuple[Metadata, tuple[Edit, ...]]:
+def _split(metadata: TracedMetadata, since: float) -> tuple[Metadata, tuple[Edit, ...]]:
     """The metadata without managers, and the edits since then; status updates do not count."""
     edits = [
         Edit(entry.time.timestamp(), entry.manager, managed_names(entry.fields_v1))

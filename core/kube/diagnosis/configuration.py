@@ -15,7 +15,7 @@ from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.client.decoding import METADATA, TypedRows
 from core.kube.diagnosis.facts import Facts
-from core.kube.diagnosis.objects import ConfigMap, Container, Pod
+from core.kube.diagnosis.objects import ConfigMap, FullContainer, Pod
 from core.kube.diagnosis.phrases import duration, seconds_since
 from core.kube.rows import PodRow
 from core.kube.tables.kinds import CONFIG_MAP
@@ -48,7 +48,7 @@ def uses_of(pod: Pod) -> tuple[Use, ...]:
     return tuple(use for each in (*pod.spec.init_containers, *pod.spec.containers) for use in _uses(each, pod))
 
 
-def _uses(container: Container, pod: Pod) -> Iterator[Use]:
+def _uses(container: FullContainer, pod: Pod) -> Iterator[Use]:
     name = container.name
     yield from (Use(name, source.config_map_ref.name) for source in container.env_from if source.config_map_ref)
     references = (variable.value_from.config_map_key_ref for variable in container.env if variable.value_from)

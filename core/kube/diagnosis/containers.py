@@ -14,7 +14,7 @@ from core.api.live.diagnosis import ActionLink, Evidence, Finding
 from core.api.tables import Health
 from core.kube.diagnosis.facts import Facts, event_evidence
 from core.kube.diagnosis.images import PULL_FAILURES, image_fault
-from core.kube.diagnosis.objects import Container, ContainerStatus, Pod, Terminated, has_earlier_revision
+from core.kube.diagnosis.objects import FullContainer, FullContainerStatus, FullTerminated, Pod, has_earlier_revision
 from core.kube.diagnosis.phrases import one_line, repeated, seconds_since
 from core.kube.tables.kinds import POD
 
@@ -45,8 +45,8 @@ class PodContainer:
     """A container of a pod, with its status."""
 
     pod: Pod
-    spec: Container
-    status: ContainerStatus
+    spec: FullContainer
+    status: FullContainerStatus
     facts: Facts
 
     @property
@@ -227,7 +227,7 @@ _RULES = (cannot_pull, cannot_create, out_of_memory, unhealthy, crashes, not_rea
 """From the cause to the symptom: the first finding counts."""
 
 
-def _current_termination(container: PodContainer) -> Terminated | None:
+def _current_termination(container: PodContainer) -> FullTerminated | None:
     """Its last termination, if it is not running or has only just restarted after several failures."""
     running = container.status.state.running
     steady = running is not None and (
@@ -242,11 +242,11 @@ def _has_completed(container: PodContainer) -> bool:
     return ended is not None and ended.exit_code == 0 and container.status.state.waiting is None
 
 
-def _repeated(container: PodContainer, ended: Terminated) -> str:
+def _repeated(container: PodContainer, ended: FullTerminated) -> str:
     return repeated(max(container.status.restart_count, 1), ended.finished_at, container.facts.now)
 
 
-def _termination_evidence(container: PodContainer, ended: Terminated) -> tuple[Evidence, ...]:
+def _termination_evidence(container: PodContainer, ended: FullTerminated) -> tuple[Evidence, ...]:
     reason = f"{ended.reason}, " if ended.reason not in ("", "Error", "Completed") else ""
     moment = ended.finished_at.timestamp() if ended.finished_at else None
     text = f"container {container.spec.name} ended: {reason}exit code {ended.exit_code}"

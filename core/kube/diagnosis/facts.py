@@ -9,7 +9,7 @@ from typing import Protocol
 
 from core.api.live.diagnosis import ActionLink, Evidence
 from core.api.objects import ClusterRef, Kind, Target
-from core.kube.diagnosis.objects import Claim, Condition, ConfigMap, Node, Pod, StorageClass
+from core.kube.diagnosis.objects import Claim, ConfigMap, FullCondition, Node, Pod, StorageClass
 from core.kube.diagnosis.phrases import one_line
 from core.kube.rows import EventRow
 from core.kube.rows.status_text import event_time
@@ -78,7 +78,7 @@ def event_evidence(event: EventRow | None, cluster: ClusterRef) -> tuple[Evidenc
     return (Evidence("event", text, moment.timestamp() if moment else None, event_count(event), link),)
 
 
-def condition_evidence(condition: Condition, link: ActionLink | None = None) -> Evidence:
+def condition_evidence(condition: FullCondition, link: ActionLink | None = None) -> Evidence:
     """A condition as evidence."""
     details = ", ".join(filter(None, (condition.reason, one_line(condition.message))))
     moment = condition.last_transition_time
@@ -86,6 +86,6 @@ def condition_evidence(condition: Condition, link: ActionLink | None = None) -> 
     return Evidence("condition", text, moment.timestamp() if moment else None, link=link)
 
 
-def condition_of(conditions: Sequence[Condition], kind: str) -> Condition | None:
+def condition_of(conditions: Sequence[FullCondition], kind: str) -> FullCondition | None:
     """The condition of this type, None if the object has none."""
     return next((condition for condition in conditions if condition.type == kind), None)

@@ -10,19 +10,19 @@ from core.kube import rows
 from core.kube.rows import ObjectReference, Part
 
 
-class Metadata(rows.Metadata, frozen=True):
+class FullMetadata(rows.Metadata, frozen=True):
     """Metadata with finalizers."""
 
     finalizers: tuple[str, ...] = ()
 
 
-class Condition(rows.Condition, frozen=True):
+class FullCondition(rows.Condition, frozen=True):
     """A condition with the time of its last change."""
 
     last_transition_time: datetime | None = None
 
 
-class Resources(Part, frozen=True):
+class FullResources(Part, frozen=True):
     """The requested and maximum amounts of a container."""
 
     requests: dict[str, str] = msgspec.field(default_factory=dict)
@@ -64,17 +64,17 @@ class Mount(Part, frozen=True):
     sub_path: str = ""
 
 
-class Container(rows.Container, frozen=True):
+class FullContainer(rows.Container, frozen=True):
     """A container with its resources, its ports, and the sources of its settings."""
 
-    resources: Resources = Resources()  # type: ignore[assignment]
+    resources: FullResources = FullResources()  # type: ignore[assignment]
     ports: tuple[Port, ...] = ()
     env: tuple[Variable, ...] = ()
     env_from: tuple[VariableSource, ...] = ()
     volume_mounts: tuple[Mount, ...] = ()
 
 
-class Terminated(rows.Terminated, frozen=True):
+class FullTerminated(rows.Terminated, frozen=True):
     """How and when a container ended."""
 
     finished_at: datetime | None = None
@@ -83,17 +83,17 @@ class Terminated(rows.Terminated, frozen=True):
 class State(rows.ContainerState, frozen=True):
     """The state of a container, with the time of its end."""
 
-    terminated: Terminated | None = None
+    terminated: FullTerminated | None = None
 
 
-class ContainerStatus(rows.ContainerStatus, frozen=True):
+class FullContainerStatus(rows.ContainerStatus, frozen=True):
     """The status of a container with the time of its last end."""
 
     state: State = State()
     last_state: State = State()
 
     @property
-    def ended(self) -> Terminated | None:
+    def ended(self) -> FullTerminated | None:
         """How the container ended last, None if it never did."""
         return self.state.terminated or self.last_state.terminated
 
@@ -111,7 +111,7 @@ class ConfigMapSource(Part, frozen=True):
     items: tuple[KeyReference, ...] = ()
 
 
-class Volume(rows.Volume, frozen=True):
+class FullVolume(rows.Volume, frozen=True):
     """A volume with its claim or its ConfigMap."""
 
     persistent_volume_claim: ClaimSource | None = None
@@ -119,31 +119,31 @@ class Volume(rows.Volume, frozen=True):
     config_map: ConfigMapSource | None = None
 
 
-class PodSpec(rows.PodSpec, frozen=True):
+class FullPodSpec(rows.PodSpec, frozen=True):
     """The specification of a pod."""
 
-    containers: tuple[Container, ...] = ()
-    init_containers: tuple[Container, ...] = ()
-    volumes: tuple[Volume, ...] = ()
+    containers: tuple[FullContainer, ...] = ()
+    init_containers: tuple[FullContainer, ...] = ()
+    volumes: tuple[FullVolume, ...] = ()
     restart_policy: str = "Always"
     scheduler_name: str = ""
     termination_grace_period_seconds: int | None = None
 
 
-class PodStatus(rows.PodStatus, frozen=True):
+class FullPodStatus(rows.PodStatus, frozen=True):
     """The status of a pod."""
 
-    conditions: tuple[Condition, ...] = ()
-    container_statuses: tuple[ContainerStatus, ...] = ()
-    init_container_statuses: tuple[ContainerStatus, ...] = ()
+    conditions: tuple[FullCondition, ...] = ()
+    container_statuses: tuple[FullContainerStatus, ...] = ()
+    init_container_statuses: tuple[FullContainerStatus, ...] = ()
 
 
 class Pod(rows.PodRow, frozen=True):
     """A pod."""
 
-    metadata: Metadata
-    spec: PodSpec = PodSpec()
-    status: PodStatus = PodStatus()
+    metadata: FullMetadata
+    spec: FullPodSpec = FullPodSpec()
+    status: FullPodStatus = FullPodStatus()
 
 
 class OwnedKeys(Part, frozen=True):
@@ -172,7 +172,7 @@ class ConfigMap(Part, frozen=True):
     metadata: ManagedMetadata
 
 
-class Endpoint(rows.Endpoint, frozen=True):
+class FullEndpoint(rows.Endpoint, frozen=True):
     """An endpoint with its pod."""
 
     target_ref: ObjectReference = ObjectReference()
@@ -181,23 +181,23 @@ class Endpoint(rows.Endpoint, frozen=True):
 class Slice(rows.EndpointSliceRow, frozen=True):
     """An EndpointSlice."""
 
-    endpoints: tuple[Endpoint, ...] | None = None
+    endpoints: tuple[FullEndpoint, ...] | None = None
 
 
-class NodeStatus(rows.NodeStatus, frozen=True):
+class FullNodeStatus(rows.NodeStatus, frozen=True):
     """The status of a node."""
 
-    conditions: tuple[Condition, ...] = ()
+    conditions: tuple[FullCondition, ...] = ()
 
 
 class Node(rows.NodeRow, frozen=True):
     """A node."""
 
-    metadata: Metadata
-    status: NodeStatus = NodeStatus()
+    metadata: FullMetadata
+    status: FullNodeStatus = FullNodeStatus()
 
 
-class ClaimSpec(Part, frozen=True):
+class FullClaimSpec(Part, frozen=True):
     """The specification of a claim; None means the default class, "" that there is none."""
 
     volume_name: str = ""
@@ -207,8 +207,8 @@ class ClaimSpec(Part, frozen=True):
 class Claim(Part, frozen=True):
     """A PersistentVolumeClaim."""
 
-    metadata: Metadata
-    spec: ClaimSpec = ClaimSpec()
+    metadata: FullMetadata
+    spec: FullClaimSpec = FullClaimSpec()
     status: rows.ClaimStatus = rows.ClaimStatus()
 
 
@@ -231,55 +231,55 @@ class StorageClass(Part, frozen=True):
     provisioner: str = ""
 
 
-class WorkloadStatus(rows.WorkloadStatus, frozen=True):
+class FullWorkloadStatus(rows.WorkloadStatus, frozen=True):
     """The status of a Deployment, ReplicaSet or StatefulSet."""
 
-    conditions: tuple[Condition, ...] = ()
+    conditions: tuple[FullCondition, ...] = ()
 
 
-class Revision(rows.Annotations, frozen=True):
+class FullRevision(rows.Annotations, frozen=True):
     """Annotations with the number of a Deployment's revision."""
 
     number: str = msgspec.field(default="", name="deployment.kubernetes.io/revision")
 
 
-class WorkloadMetadata(Metadata, frozen=True):
+class WorkloadMetadata(FullMetadata, frozen=True):
     """The metadata of a workload."""
 
-    annotations: Revision = Revision()
+    annotations: FullRevision = FullRevision()
 
 
 class Workload(rows.WorkloadRow, frozen=True):
     """A Deployment, ReplicaSet or StatefulSet."""
 
     metadata: WorkloadMetadata
-    status: WorkloadStatus = WorkloadStatus()
+    status: FullWorkloadStatus = FullWorkloadStatus()
 
 
-class JobStatus(rows.JobStatus, frozen=True):
+class FullJobStatus(rows.JobStatus, frozen=True):
     """The status of a job."""
 
-    conditions: tuple[Condition, ...] = ()
+    conditions: tuple[FullCondition, ...] = ()
 
 
 class Job(rows.JobRow, frozen=True):
     """A Job."""
 
-    metadata: Metadata
-    status: JobStatus = JobStatus()
+    metadata: FullMetadata
+    status: FullJobStatus = FullJobStatus()
 
 
 class ConditionsStatus(Part, frozen=True):
     """A status with a phase and conditions."""
 
     phase: str = ""
-    conditions: tuple[Condition, ...] = ()
+    conditions: tuple[FullCondition, ...] = ()
 
 
 class Namespace(Part, frozen=True):
     """A Namespace."""
 
-    metadata: Metadata
+    metadata: FullMetadata
     status: ConditionsStatus = ConditionsStatus()
 
 
@@ -294,7 +294,7 @@ class AutoscalerSpec(Part, frozen=True):
 class Autoscaler(Part, frozen=True):
     """A HorizontalPodAutoscaler."""
 
-    metadata: Metadata
+    metadata: FullMetadata
     spec: AutoscalerSpec = AutoscalerSpec()
     status: ConditionsStatus = ConditionsStatus()
 

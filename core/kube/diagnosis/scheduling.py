@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from core.agent.common.quantities import parse_quantity
 from core.api.live.diagnosis import ActionLink, Finding
 from core.kube.diagnosis.facts import Facts, condition_evidence, condition_of, event_evidence
-from core.kube.diagnosis.objects import Container, Node, Pod
+from core.kube.diagnosis.objects import FullContainer, Node, Pod
 from core.kube.diagnosis.phrases import join_names, one_line
 from core.kube.tables.kinds import NODE
 
@@ -140,7 +140,7 @@ def requested(pod: Pod, resource: str) -> str:
     return _format_amount(total, resource)
 
 
-def _request(container: Container, resource: str) -> str:
+def _request(container: FullContainer, resource: str) -> str:
     return container.resources.requests.get(resource, "")
 
 

@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from core.api.live.diagnosis import ActionLink, Evidence, Finding
 from core.api.objects import Target
 from core.kube.diagnosis.facts import Facts, condition_evidence, condition_of, event_evidence
-from core.kube.diagnosis.objects import Condition, Job, Pod, Workload
+from core.kube.diagnosis.objects import FullCondition, Job, Pod, Workload
 from core.kube.diagnosis.phrases import count_noun, for_time, one_line
 from core.kube.diagnosis.pods import diagnose_pod
 from core.kube.rows import CronJobRow, DaemonSetRow
@@ -77,7 +77,7 @@ def diagnose_workload(target: Target, workload: Workload, facts: Facts) -> Itera
     yield from rollout_stuck(target, workload.status.conditions, facts)
 
 
-def cannot_create(target: Target, conditions: Sequence[Condition], facts: Facts) -> Iterator[Finding]:
+def cannot_create(target: Target, conditions: Sequence[FullCondition], facts: Facts) -> Iterator[Finding]:
     """The API server refuses its pods (kubernetes/pkg/controller/controller_utils.go, `FailedCreatePodReason`).
 
     A ReplicaSet says so in a condition, which its Deployment repeats; the others say so only in events.
@@ -97,7 +97,7 @@ def cannot_create(target: Target, conditions: Sequence[Condition], facts: Facts)
     )
 
 
-def rollout_stuck(target: Target, conditions: Sequence[Condition], facts: Facts) -> Iterator[Finding]:
+def rollout_stuck(target: Target, conditions: Sequence[FullCondition], facts: Facts) -> Iterator[Finding]:
     """Its rollout made no progress before the deadline (kubernetes/pkg/controller/deployment/progress.go)."""
     condition = condition_of(conditions, "Progressing")
     if condition is not None and condition.reason == "ProgressDeadlineExceeded":

@@ -1,4 +1,4 @@
 """Turns what `docker compose config` prints into applications, and names all that is changed or left out.
 
-Pure: `core.backend.proposals.compose` runs the program, reads the folder and writes the secrets.
+Pure: `core.backend.init.compose` runs the program, reads the folder and writes the secrets.
 """

@@ -135,18 +135,18 @@ def _check_choice(
     key: PortKey, number: int, served: Mapping[PortKey, int], chosen: Mapping[PortKey, int], available: AvailablePorts
 ) -> None:
     """A port that is served keeps its number, or its visitors would get to another application."""
-    wish = f"{key.component}/{key.application} cannot be published at {number}/{key.protocol}"
+    requested = f"{key.component}/{key.application} cannot be published at {number}/{key.protocol}"
     # Only the simulator has a lowest port, and it serves lower ones of TCP to its own machines.
     if not (replace(available, lowest=1) if key.protocol is Protocol.TCP else available).has(number, key.protocol):
-        raise NoFreePort(f"{wish}: the machines cannot offer it; choose another number")
+        raise NoFreePort(f"{requested}: the machines cannot offer it; choose another number")
     if served.get(key) == number:
         return
     for other in (each for each, port in served.items() if (port, each.protocol) == (number, key.protocol)):
         if not other.component:
-            raise NoFreePort(f"{wish}: Service {other.application} has it; choose another number")
+            raise NoFreePort(f"{requested}: Service {other.application} has it; choose another number")
         if (other.component, other.application) != (key.component, key.application) or other not in chosen:
             holder = f"port {other.container_port} of {other.component}/{other.application}"
-            raise NoFreePort(f"{wish}: {holder} has it; first deploy that one with another `published`")
+            raise NoFreePort(f"{requested}: {holder} has it; first deploy that one with another `published`")
 
 
 def _retain_previous(

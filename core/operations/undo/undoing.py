@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
-from core.api.live.writing import REVERT, Preview, Undoable
+from core.api.live.writing import REVERT, Undoable, WritePreview
 from core.api.operations import Finished, Unconfirmed
 from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
@@ -56,7 +56,7 @@ class Undo:
         undone, own = undone_among(summaries), self._keeper.own
         return [_undoable(name, summary, name in undone, name in own) for name, summary in summaries.items()]
 
-    async def preview(self, id: str) -> Preview:
+    async def preview(self, id: str) -> WritePreview:
         record = Record.decode(await self._keeper.store.read(id))
         try:
             changes = _changes_of(await self._plan(id, record))
@@ -64,10 +64,10 @@ class Undo:
                 await check_changes(self._check, changes)
         except Forbidden as refusal:
             # Whoever may no longer read an object does not get it from here either.
-            return Preview((), str(refusal))
+            return WritePreview((), str(refusal))
         except Refusal as refusal:
-            return Preview(tuple(mirrored(change).shown() for change in record.changes), str(refusal))
-        return Preview(tuple(change.shown() for change in changes))
+            return WritePreview(tuple(mirrored(change).shown() for change in record.changes), str(refusal))
+        return WritePreview(tuple(change.shown() for change in changes))
 
     async def perform(self, id: str, confirmed: Collection[str] = ()) -> Finished:
         steps = await self._plan(id, Record.decode(await self._keeper.store.read(id)))

@@ -12,7 +12,7 @@ from fastapi import APIRouter, Header, Response
 
 from core.api.home.runs import RunRecord
 from core.api.team.tasks import ACTIVE, Message, Task
-from core.engine.events import CostsMeasured, EventsMissed, encode
+from core.engine.events import DowntimeMeasured, EventsMissed, encode
 from core.engine.run_socket import follow
 from core.server.access.callers import Caller
 from core.server.access.document_views import shown_document
@@ -125,7 +125,7 @@ async def _run_events(request: NamedRequest, last: str) -> AsyncGenerator[bytes]
         position = 0
         async with aclosing(follow(request.service.home, request.name)) as events:
             async for happened in events:
-                if isinstance(happened, CostsMeasured):
+                if isinstance(happened, DowntimeMeasured):
                     # It has no position, and so no id.
                     yield event("costs", encode(happened))
                     continue

@@ -13,7 +13,7 @@ from core.api.home import orders
 from core.api.home.orders import Order
 from core.api.team.errors import Failure
 from core.api.team.tasks import ACTIVE, Task, TaskState
-from core.engine.cost import Cost
+from core.engine.downtime import Downtime
 from core.engine.lock import mark_interrupted
 from core.environment.runs import SCALINGS
 from core.server.service import Service
@@ -36,7 +36,7 @@ def finish(
     *,
     simulated: bool = False,
     failure: Failure | None = None,
-    costs: tuple[Cost, ...] = (),
+    downtimes: tuple[Downtime, ...] = (),
 ) -> Task:
     """Store a task's result and announce it, in one transaction. A task that has already ended is left as it is."""
 
@@ -50,7 +50,7 @@ def finish(
             message=message,
             simulated=simulated,
             failure=failure,
-            costs=costs,
+            costs=downtimes,
         )
         subject = f"{task.action} {task.target}".strip()
         text = f"{task.environment}: {subject} by {task.owner} {state}: {message}"

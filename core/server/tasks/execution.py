@@ -146,7 +146,7 @@ class Execution:
         target, backup = f"{self._name}/{self._order.target}".rstrip("/"), self._backend.transfer.backup
         file, report = self._output(), self._printer.report
         written = await backup(target, file, self._passphrase, report, with_volumes=self._order.volumes)
-        return dataclasses.replace(self._written(), costs=written.costs)
+        return dataclasses.replace(self._written(), downtimes=written.downtimes)
 
     async def _request_backup(self) -> Outcome:
         target = f"{self._name}/{self._order.target}".rstrip("/")

@@ -63,7 +63,7 @@ class TaskProcess:
             ending.message,
             simulated=ending.simulated,
             failure=ending.failure,
-            costs=ending.costs,
+            downtimes=ending.downtimes,
         )
 
     async def _execute(self, backend: Backend, record: TaskRecord) -> Outcome:

@@ -13,7 +13,7 @@ from core.agent.volumes.holding import COPIES, LEASE
 from core.simulator import rehearsals
 from core.simulator.commands import copies
 from core.simulator.errors import MachineError
-from core.simulator.machine.visiting import answer_of
+from core.simulator.machine.probing import answer_of
 from core.simulator.shell.calls import Call, command
 from core.simulator.shell.scripts import script
 

@@ -9,12 +9,12 @@ from typing import TYPE_CHECKING
 
 from core.simulator.docker.engine import volumes_of
 from core.simulator.docker.networks import gateway_of
-from core.simulator.docker.records import Body, Container, Endpoint, Image, Network, Volume
+from core.simulator.docker.records import Body, DockerContainer, DockerVolume, Image, Network, NetworkEndpoint
 from core.simulator.docker.store import ROOT
 
 if TYPE_CHECKING:
     from core.simulator.docker.engine import Engine
-    from core.simulator.docker.published_ports import Binding
+    from core.simulator.docker.published_ports import PortBinding
 
 _NEVER = "0001-01-01T00:00:00Z"
 _HEALTH_START_SECONDS = 0.3
@@ -28,7 +28,7 @@ def format_time(seconds: float) -> str:
     return datetime.fromtimestamp(seconds, UTC).strftime("%Y-%m-%dT%H:%M:%S.%f") + "000Z"
 
 
-def row(engine: Engine, container: Container) -> Body:
+def row(engine: Engine, container: DockerContainer) -> Body:
     """A container as an entry of a list."""
     command = [*(container.body.get("Entrypoint") or []), *(container.body.get("Cmd") or [])]
     return {
@@ -48,7 +48,7 @@ def row(engine: Engine, container: Container) -> Body:
     }
 
 
-def container_details(engine: Engine, container: Container) -> Body:
+def container_details(engine: Engine, container: DockerContainer) -> Body:
     """The details of a container."""
     command = [*(container.body.get("Entrypoint") or ["/docker-entrypoint.sh"]), *(container.body.get("Cmd") or [])]
     config = {key: value for key, value in container.body.items() if key not in ("HostConfig", "NetworkingConfig")}
@@ -72,7 +72,7 @@ def container_details(engine: Engine, container: Container) -> Body:
     }
 
 
-def status(container: Container, now: float) -> str:
+def status(container: DockerContainer, now: float) -> str:
     """A container's state as `docker ps` shows it: "Up 3 minutes (healthy)", "Exited (1) 2 seconds ago"."""
     run = container.last
     match container.state:
@@ -90,7 +90,7 @@ def status(container: Container, now: float) -> str:
     return f"Exited ({run.code}) {_ago(now - run.finished)} ago"
 
 
-def health(container: Container, now: float) -> str:
+def health(container: DockerContainer, now: float) -> str:
     """The state of a container's health check, empty if it has none."""
     test = (container.body.get("Healthcheck") or {}).get("Test") or ["NONE"]
     if test[0] == "NONE" or not container.running:
@@ -98,7 +98,7 @@ def health(container: Container, now: float) -> str:
     return "healthy" if now - container.last.started >= _HEALTH_START_SECONDS else "starting"
 
 
-def image_row(image: Image, containers: Sequence[Container]) -> Body:
+def image_row(image: Image, containers: Sequence[DockerContainer]) -> Body:
     """An image as an entry of a list."""
     users = sum(container.image == image.id for container in containers)
     return {
@@ -152,7 +152,7 @@ def network(engine: Engine, record: Network) -> Body:
     }
 
 
-def volume(record: Volume) -> Body:
+def volume(record: DockerVolume) -> Body:
     """A volume."""
     return {
         "Name": record.name,
@@ -165,7 +165,7 @@ def volume(record: Volume) -> Body:
     }
 
 
-def _state(container: Container, now: float) -> Body:
+def _state(container: DockerContainer, now: float) -> Body:
     run = container.last
     state: Body = {
         "Status": container.state,
@@ -184,7 +184,7 @@ def _state(container: Container, now: float) -> Body:
     return state | ({"Health": {"Status": health_status, "FailingStreak": 0, "Log": []}} if health_status else {})
 
 
-def _network_settings(engine: Engine, container: Container) -> Body:
+def _network_settings(engine: Engine, container: DockerContainer) -> Body:
     ports: Body = dict.fromkeys(container.body.get("ExposedPorts") or {})
     for binding in engine.lifecycle.published.of(container):
         host_binding = {"HostIp": "127.0.0.1" if binding.loopback else "0.0.0.0", "HostPort": str(binding.host)}
@@ -194,14 +194,14 @@ def _network_settings(engine: Engine, container: Container) -> Body:
     return {"Ports": ports, "Networks": networks, "IPAddress": bridge.get("IPAddress", "")}
 
 
-def _networks(engine: Engine, container: Container) -> Body:
+def _networks(engine: Engine, container: DockerContainer) -> Body:
     return {
         name: _endpoint(engine.networks.find(name), container, endpoint)
         for name, endpoint in container.endpoints.items()
     }
 
 
-def _endpoint(record: Network, container: Container, endpoint: Endpoint) -> Body:
+def _endpoint(record: Network, container: DockerContainer, endpoint: NetworkEndpoint) -> Body:
     running = container.running
     return {
         "IPAMConfig": {"IPv4Address": endpoint.requested_address} if endpoint.requested_address else None,
@@ -215,7 +215,7 @@ def _endpoint(record: Network, container: Container, endpoint: Endpoint) -> Body
     }
 
 
-def _row_ports(container: Container, bindings: Sequence[Binding]) -> list[Body]:
+def _row_ports(container: DockerContainer, bindings: Sequence[PortBinding]) -> list[Body]:
     published: list[Body] = [
         {
             "IP": "127.0.0.1" if binding.loopback else "0.0.0.0",
@@ -231,7 +231,7 @@ def _row_ports(container: Container, bindings: Sequence[Binding]) -> list[Body]:
     return published + [{"PrivatePort": int(number), "Type": kind or "tcp"} for number, _, kind in unpublished]
 
 
-def _mounts(container: Container) -> list[Body]:
+def _mounts(container: DockerContainer) -> list[Body]:
     mounts: list[Body] = [
         {
             "Type": "volume",

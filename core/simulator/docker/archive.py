@@ -9,14 +9,14 @@ import tarfile
 
 from core.simulator.docker.engine import Engine
 from core.simulator.docker.errors import EngineError
-from core.simulator.docker.records import Container
+from core.simulator.docker.records import DockerContainer
 from core.simulator.filesystem import Entry
 
 _DIRECTORY = 0x80000000
 """Go's mode bit for a directory."""
 
 
-def unpack(engine: Engine, container: Container, path: str, content: bytes) -> None:
+def unpack(engine: Engine, container: DockerContainer, path: str, content: bytes) -> None:
     """Extract an archive below a path. Raises `EngineError` if it is not a valid archive."""
     files, root = engine.machine.files, f"{engine.layer(container)}{path}".rstrip("/")
     try:
@@ -31,7 +31,7 @@ def unpack(engine: Engine, container: Container, path: str, content: bytes) -> N
         raise EngineError(400, f"Error processing tar file: {error}") from error
 
 
-def pack(engine: Engine, container: Container, path: str) -> tuple[bytes, str]:
+def pack(engine: Engine, container: DockerContainer, path: str) -> tuple[bytes, str]:
     """Pack a path into an archive; returns it and the value of the stat header. Raises `EngineError` 404."""
     files, host_path = engine.machine.files, f"{engine.layer(container)}{path}".rstrip("/")
     entry = files.entry(host_path)
@@ -46,7 +46,7 @@ def pack(engine: Engine, container: Container, path: str) -> tuple[bytes, str]:
     return buffer.getvalue(), _stat(name, entry)
 
 
-def read_text(engine: Engine, container: Container, path: str) -> str | None:
+def read_text(engine: Engine, container: DockerContainer, path: str) -> str | None:
     """A file's text, None if it does not exist. Files from images are not found."""
     raw = engine.machine.files.read(f"{engine.layer(container)}{path}")
     return None if raw is None else raw.decode(errors="replace")

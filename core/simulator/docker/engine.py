@@ -12,7 +12,7 @@ from core.simulator.docker.lifecycle import Lifecycle
 from core.simulator.docker.limits import check_limits
 from core.simulator.docker.networks import Networks
 from core.simulator.docker.published_ports import listener_of
-from core.simulator.docker.records import Body, Container, Endpoint, Resources, Volume, new_id
+from core.simulator.docker.records import Body, DockerContainer, DockerResources, DockerVolume, NetworkEndpoint, new_id
 from core.simulator.docker.store import Store, volume_directory
 from core.simulator.filesystem import canonical
 from core.simulator.kubernetes.kubelet.mounts import Mount
@@ -70,7 +70,7 @@ class Engine:
         for container in self._oldest_first():
             await self.lifecycle.stop(container, by_user=False)
 
-    async def _start_quietly(self, container: Container) -> None:
+    async def _start_quietly(self, container: DockerContainer) -> None:
         try:
             await self.start(container)
         except EngineError:
@@ -78,7 +78,7 @@ class Engine:
 
     # ── Containers ────────────────────────────────────────────────────────────────────────────────────────────────
 
-    def find(self, name: str) -> Container:
+    def find(self, name: str) -> DockerContainer:
         """Find a container by name, id or the start of its id, as `GetContainer` does in moby's daemon/container.go.
 
         Raises:
@@ -95,7 +95,7 @@ class Engine:
             raise no_such("container", name)
         return candidates[0]
 
-    def create(self, name: str, body: Body) -> Container:
+    def create(self, name: str, body: Body) -> DockerContainer:
         """Create a container without starting it.
 
         Raises:
@@ -104,7 +104,7 @@ class Engine:
         image = self.images.find(str(body.get("Image") or ""))
         self._check_name(name)
         check_limits(body.get("HostConfig") or {}, self.machine.record.spec.processors)
-        container = Container(new_id(), name, self.machine.clock(), body, image.id)
+        container = DockerContainer(new_id(), name, self.machine.clock(), body, image.id)
         container.name = name or f"simulated_{container.id[:8]}"
         container.endpoints = _endpoints(container)
         for network in container.endpoints:
@@ -115,7 +115,7 @@ class Engine:
         self.events.publish_container("create", container)
         return container
 
-    async def start(self, container: Container) -> bool:
+    async def start(self, container: DockerContainer) -> bool:
         """Start a container; returns False if it was already running."""
         if container.running:
             return False
@@ -123,7 +123,7 @@ class Engine:
         await self.lifecycle.start(container)
         return True
 
-    async def stop(self, container: Container, signal: str = "TERM") -> bool:
+    async def stop(self, container: DockerContainer, signal: str = "TERM") -> bool:
         """Stop a container; returns False if it was not running."""
         if not container.running and container.state != "restarting":
             return False
@@ -131,19 +131,19 @@ class Engine:
         self.events.publish_container("stop", container)
         return True
 
-    async def restart(self, container: Container) -> None:
+    async def restart(self, container: DockerContainer) -> None:
         """Restart a container."""
         await self.stop(container)
         await self.start(container)
         self.events.publish_container("restart", container)
 
-    async def kill(self, container: Container, signal: str) -> None:
+    async def kill(self, container: DockerContainer, signal: str) -> None:
         """Send a signal to a container's process. Raises `EngineError` if it is not running."""
         if not container.running:
             raise EngineError(409, f"cannot kill container: {container.name}: container {container.id} is not running")
         await self.lifecycle.signal(container, signal)
 
-    def pause(self, container: Container, *, paused: bool) -> None:
+    def pause(self, container: DockerContainer, *, paused: bool) -> None:
         """Pause or resume a container."""
         required_state = "running" if paused else "paused"
         if container.state != required_state:
@@ -152,7 +152,7 @@ class Engine:
         self._store.save(container)
         self.events.publish_container("pause" if paused else "unpause", container)
 
-    async def remove(self, container: Container, *, force: bool, volumes: bool) -> None:
+    async def remove(self, container: DockerContainer, *, force: bool, volumes: bool) -> None:
         """Remove a container. Raises `EngineError` if it is running, unless `force` is set."""
         if container.running and not force:
             text = "container is running: stop the container before removing or force remove"
@@ -165,20 +165,20 @@ class Engine:
             self.remove_volume(name, force=True)
         self.events.publish_container("destroy", container)
 
-    def rename(self, container: Container, name: str) -> None:
+    def rename(self, container: DockerContainer, name: str) -> None:
         """Rename a container. Raises `EngineError` if the name is invalid or taken."""
         self._check_name(name)
         container.name = name
         self._store.save(container)
         self.events.publish_container("rename", container)
 
-    def update(self, container: Container, changes: Body) -> None:
+    def update(self, container: DockerContainer, changes: Body) -> None:
         """Change a container's limits and restart policy."""
         container.body["HostConfig"] = container.host | {key: value for key, value in changes.items() if value}
         self._store.save(container)
         self.events.publish_container("update", container)
 
-    def connect(self, container: Container, network: str, endpoint: Endpoint | None) -> None:
+    def connect(self, container: DockerContainer, network: str, endpoint: NetworkEndpoint | None) -> None:
         """Connect a container to a network, or disconnect it if `endpoint` is None."""
         name = self.networks.find(network).name
         if endpoint is None:
@@ -199,20 +199,20 @@ class Engine:
 
     # ── Volumes ───────────────────────────────────────────────────────────────────────────────────────────────────
 
-    def volume(self, name: str) -> Volume:
+    def volume(self, name: str) -> DockerVolume:
         """Find a volume. Raises `EngineError` 404."""
         if name not in self.volumes:
             raise no_such("volume", name)
         return self.volumes[name]
 
-    def create_volume(self, name: str, labels: dict[str, str]) -> Volume:
+    def create_volume(self, name: str, labels: dict[str, str]) -> DockerVolume:
         """Create a volume, unless it exists. Raises `EngineError` if the name is invalid."""
         name = name or new_id()
         if not _NAME.fullmatch(name):
             # `validateName` in moby's volume/local/local.go.
             raise EngineError(400, f'"{name}" includes invalid characters for a local volume name')
         if name not in self.volumes:
-            self.volumes[name] = Volume(name, self.machine.clock(), labels)
+            self.volumes[name] = DockerVolume(name, self.machine.clock(), labels)
             self._store.create_volume(name)
             self._save_resources()
         return self.volumes[name]
@@ -239,7 +239,7 @@ class Engine:
         if namesake is not None:
             raise name_taken(name, namesake.id)
 
-    def _create_volumes(self, container: Container) -> None:
+    def _create_volumes(self, container: DockerContainer) -> None:
         for mount in container.host.get("Mounts") or ():
             if mount.get("Type") == "volume":
                 volume = self.create_volume(str(mount.get("Source") or ""), {})
@@ -254,15 +254,17 @@ class Engine:
         for path in set(map(canonical, self.images.all[container.image].settings.get("Volumes") or ())) - mounted:
             container.volumes[path] = self.create_volume("", {}).name
 
-    def _oldest_first(self) -> list[Container]:
+    def _oldest_first(self) -> list[DockerContainer]:
         return sorted(self.containers.values(), key=lambda container: container.created)
 
     def _save_resources(self) -> None:
         networks = list(self.networks.all.values())
-        self._store.save_resources(Resources(list(self.images.all.values()), networks, list(self.volumes.values())))
+        self._store.save_resources(
+            DockerResources(list(self.images.all.values()), networks, list(self.volumes.values()))
+        )
 
 
-def volumes_of(container: Container) -> dict[str, str]:
+def volumes_of(container: DockerContainer) -> dict[str, str]:
     """The volumes of a container by their mount path."""
     named = {
         str(mount["Target"]): str(mount["Source"])
@@ -276,7 +278,7 @@ def volumes_of(container: Container) -> dict[str, str]:
     return named | container.volumes
 
 
-def mounts_of(container: Container) -> list[Mount]:
+def mounts_of(container: DockerContainer) -> list[Mount]:
     """The directories behind a container's volumes and binds."""
     read_only = {mount["Target"] for mount in container.host.get("Mounts") or () if mount.get("ReadOnly")}
     volumes = volumes_of(container).items()
@@ -287,15 +289,15 @@ def mounts_of(container: Container) -> list[Mount]:
     ]
 
 
-def _endpoints(container: Container) -> dict[str, Endpoint]:
+def _endpoints(container: DockerContainer) -> dict[str, NetworkEndpoint]:
     mode = container.mode
     endpoints = (container.body.get("NetworkingConfig") or {}).get("EndpointsConfig") or {}
     if mode in ("host", "none") or mode.startswith("container:"):
-        return {mode: Endpoint()} if mode in ("host", "none") else {}
+        return {mode: NetworkEndpoint()} if mode in ("host", "none") else {}
     return {name: endpoint_of(endpoints.get(name) or {}) for name in endpoints or [mode]}
 
 
-def endpoint_of(settings: Body) -> Endpoint:
+def endpoint_of(settings: Body) -> NetworkEndpoint:
     """A container's endpoint in a network, from the endpoint settings of the API."""
     requested_address = (settings.get("IPAMConfig") or {}).get("IPv4Address") or ""
-    return Endpoint(requested_address=str(requested_address), aliases=list(settings.get("Aliases") or []))
+    return NetworkEndpoint(requested_address=str(requested_address), aliases=list(settings.get("Aliases") or []))

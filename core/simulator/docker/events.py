@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from core.simulator.docker.records import Body, Container
+from core.simulator.docker.records import Body, DockerContainer
 
 _MAX_PENDING = 256
 """The largest number of events that wait for a listener. Further events are dropped for it."""
@@ -29,7 +29,7 @@ class Events:
         """End a subscription."""
         self._listeners.discard(queue)
 
-    def publish_container(self, action: str, container: Container, **extra_attributes: str) -> None:
+    def publish_container(self, action: str, container: DockerContainer, **extra_attributes: str) -> None:
         """Publish an event of a container."""
         attributes = {**container.labels, "image": container.reference, "name": container.name, **extra_attributes}
         self.publish("container", action, container.id, attributes)

@@ -10,7 +10,7 @@ from typing import TypeVar
 from core.simulator.docker.errors import EngineError
 from core.simulator.docker.events import has_label
 from core.simulator.docker.images import familiar_name
-from core.simulator.docker.records import Container, Image, Network, Volume
+from core.simulator.docker.records import DockerContainer, DockerVolume, Image, Network
 
 Filters = Mapping[str, list[str]]
 Record = TypeVar("Record")
@@ -34,7 +34,7 @@ def matches(record: Record, filters: Filters, tests: Tests[Record]) -> bool:
     return all(any(tests[name](record, value) for value in values) for name, values in filters.items() if values)
 
 
-CONTAINER: Tests[Container] = {
+CONTAINER: Tests[DockerContainer] = {
     "id": lambda container, value: container.id.startswith(value),
     "name": lambda container, value: re.search(value, f"/{container.name}") is not None,
     "label": lambda container, value: has_label(container.labels, value),
@@ -62,7 +62,7 @@ NETWORK: Tests[Network] = {
     "driver": lambda network, value: network.driver == value,
 }
 
-VOLUME: Tests[Volume] = {
+VOLUME: Tests[DockerVolume] = {
     "name": lambda volume, value: re.search(value, volume.name) is not None,
     "label": lambda volume, value: has_label(volume.labels, value),
 }

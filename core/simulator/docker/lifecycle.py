@@ -10,7 +10,7 @@ from core.simulator.docker.errors import EngineError
 from core.simulator.docker.events import Events
 from core.simulator.docker.output import program_of
 from core.simulator.docker.published_ports import PublishedPorts
-from core.simulator.docker.records import KILLED, TERMINATED, Container, Run
+from core.simulator.docker.records import KILLED, TERMINATED, DockerContainer, Run
 from core.simulator.kubernetes.kubelet.images import FOREVER, behaviour, lifetime
 from core.simulator.kubernetes.kubelet.one_off import ending, is_one_off
 
@@ -32,7 +32,7 @@ _FATAL_SIGNALS = {"KILL": KILLED, "9": KILLED, "TERM": TERMINATED, "15": TERMINA
 class Lifecycle:
     """The running containers of a host. `changed` is called with each container whose record has changed."""
 
-    def __init__(self, machine: Machine, events: Events, changed: Callable[[Container], None]) -> None:
+    def __init__(self, machine: Machine, events: Events, changed: Callable[[DockerContainer], None]) -> None:
         self._machine = machine
         self._events = events
         self._changed = changed
@@ -40,7 +40,7 @@ class Lifecycle:
         self._tasks: dict[str, asyncio.Task[None]] = {}
         self._ended: dict[str, asyncio.Event] = {}
 
-    async def start(self, container: Container) -> None:
+    async def start(self, container: DockerContainer) -> None:
         """Start a container. Raises `EngineError` if one of its ports is in use."""
         await asyncio.sleep(_START * self._machine.world.pace)
         try:
@@ -56,12 +56,12 @@ class Lifecycle:
         self._events.publish_container("start", container)
         self._schedule_exit(container)
 
-    async def adopt(self, container: Container) -> None:
+    async def adopt(self, container: DockerContainer) -> None:
         """Continue a container that was running when the simulator stopped."""
         await self.published.open(container)
         self._schedule_exit(container)
 
-    async def stop(self, container: Container, *, signal: str = "TERM", by_user: bool = True) -> None:
+    async def stop(self, container: DockerContainer, *, signal: str = "TERM", by_user: bool = True) -> None:
         """Stop a container in any state. If stopped `by_user`, it is not restarted."""
         container.stopped = container.stopped or by_user
         self._cancel(container)
@@ -74,7 +74,7 @@ class Lifecycle:
             container.state = "exited"
             self._changed(container)
 
-    async def signal(self, container: Container, name: str) -> None:
+    async def signal(self, container: DockerContainer, name: str) -> None:
         """Send a signal. Signals that do not end a process have no effect."""
         short = name.removeprefix("SIG")
         self._events.publish_container("kill", container, signal=short)
@@ -88,17 +88,17 @@ class Lifecycle:
             container.stopped = True
             self._changed(container)
 
-    def record_result(self, container: Container, output: str, status: int) -> None:
+    def record_result(self, container: DockerContainer, output: str, status: int) -> None:
         """Note what a job's command has printed, and how it will end."""
         container.last.output, container.last.result = output, status
         self._changed(container)
         self._schedule_exit(container)
 
-    def ended(self, container: Container) -> asyncio.Event:
+    def ended(self, container: DockerContainer) -> asyncio.Event:
         """An event that is set when the container next stops."""
         return self._ended.setdefault(container.id, asyncio.Event())
 
-    def should_restart(self, container: Container, *, boot: bool = False) -> bool:
+    def should_restart(self, container: DockerContainer, *, boot: bool = False) -> bool:
         """Whether the restart policy starts the container after its exit, or when the engine starts (`boot`)."""
         name, max_restarts = container.policy
         match name:
@@ -111,14 +111,14 @@ class Lifecycle:
                 return bool(container.last.code) and not container.stopped and may_retry
         return False
 
-    def forget(self, container: Container) -> None:
+    def forget(self, container: DockerContainer) -> None:
         """Clean up after a container was removed."""
         self._cancel(container)
         self.published.close(container)
         if waiting := self._ended.pop(container.id, None):
             waiting.set()
 
-    def _schedule_exit(self, container: Container) -> None:
+    def _schedule_exit(self, container: DockerContainer) -> None:
         self._cancel(container)
         seconds, status = lifetime(program_of(container), once=False, init=False)
         if is_one_off(container.labels):
@@ -131,14 +131,14 @@ class Lifecycle:
         work = self._exit_after(container, max(0.0, remaining), status)
         self._tasks[container.id] = self._machine.spawn(work, f"container {container.name}")
 
-    async def _exit_after(self, container: Container, seconds: float, status: int) -> None:
+    async def _exit_after(self, container: DockerContainer, seconds: float, status: int) -> None:
         await asyncio.sleep(seconds)
         while container.state == "paused":
             await asyncio.sleep(0.1)
         self._end(container, status)
         self._restart_later(container)
 
-    def _restart_later(self, container: Container) -> None:
+    def _restart_later(self, container: DockerContainer) -> None:
         if not self.should_restart(container):
             return
         container.state = "restarting"
@@ -146,7 +146,7 @@ class Lifecycle:
         work = self._restart(container, _delay(container))
         self._tasks[container.id] = self._machine.spawn(work, f"restart of {container.name}")
 
-    async def _restart(self, container: Container, delay: float) -> None:
+    async def _restart(self, container: DockerContainer, delay: float) -> None:
         await asyncio.sleep(delay * self._machine.world.pace)
         container.restarts += 1
         try:
@@ -155,7 +155,7 @@ class Lifecycle:
             container.state = "exited"
             self._changed(container)
 
-    def _end(self, container: Container, status: int) -> None:
+    def _end(self, container: DockerContainer, status: int) -> None:
         self.published.close(container)
         run = container.last
         run.finished, run.code = self._machine.clock(), status
@@ -165,13 +165,13 @@ class Lifecycle:
         if waiting := self._ended.pop(container.id, None):
             waiting.set()
 
-    def _cancel(self, container: Container) -> None:
+    def _cancel(self, container: DockerContainer) -> None:
         task = self._tasks.pop(container.id, None)
         if task is not None and task is not asyncio.current_task():
             task.cancel()
 
 
-def _delay(container: Container) -> float:
+def _delay(container: DockerContainer) -> float:
     short = 0
     for run in reversed(container.runs):
         if run.finished - run.started >= _RESET_AFTER:

@@ -6,7 +6,7 @@ import ipaddress
 from collections.abc import Callable, Iterable
 
 from core.simulator.docker.errors import EngineError, no_such
-from core.simulator.docker.records import Body, Container, Endpoint, Network, new_id
+from core.simulator.docker.records import Body, DockerContainer, Network, NetworkEndpoint, new_id
 
 PREDEFINED = {"bridge": ("bridge", "172.17.0.0/16"), "host": ("host", ""), "none": ("null", "")}
 """The networks of every engine, with their driver and subnet."""
@@ -54,7 +54,7 @@ class Networks:
         self.all["bridge"].subnet = str(ipaddress.IPv4Interface(address).network) if address else default_subnet
         self._changed()
 
-    def remove(self, name: str, containers: Iterable[Container]) -> Network:
+    def remove(self, name: str, containers: Iterable[DockerContainer]) -> Network:
         """Remove a network. Raises `EngineError` if it is predefined or in use."""
         network = self.find(name)
         if network.name in PREDEFINED:
@@ -66,7 +66,7 @@ class Networks:
         self._changed()
         return network
 
-    def assign_addresses(self, container: Container, others: Iterable[Container]) -> None:
+    def assign_addresses(self, container: DockerContainer, others: Iterable[DockerContainer]) -> None:
         """Assign a container's addresses. Raises `EngineError` if a requested address is in use."""
         used_addresses: dict[str, set[str]] = {}
         for neighbour in others:
@@ -93,7 +93,7 @@ class Networks:
             raise EngineError(403, "Pool overlaps with other one on this address space")
 
 
-def _address(network: Network, endpoint: Endpoint, used_addresses: set[str]) -> str:
+def _address(network: Network, endpoint: NetworkEndpoint, used_addresses: set[str]) -> str:
     if not network.subnet:
         return ""
     subnet = ipaddress.IPv4Network(network.subnet)

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import AsyncIterator, Callable, Iterator
 from dataclasses import dataclass
 
-from core.simulator.docker.records import Body, Container, Run
+from core.simulator.docker.records import Body, DockerContainer, Run
 from core.simulator.kubernetes.kubelet.log import RunLog, format_nano_time
 from core.simulator.kubernetes.kubelet.log_style import LogStyle, log_style_of
 
@@ -16,7 +16,7 @@ _MAX_CHUNK_BYTES = 16 * 1024
 
 
 @dataclass(frozen=True, slots=True)
-class Line:
+class OutputLine:
     """A line and the time at which it was written."""
 
     time: float
@@ -39,16 +39,18 @@ def frame(stream: int, data: bytes) -> bytes:
     return bytes((stream, 0, 0, 0)) + len(data).to_bytes(4, "big") + data
 
 
-def read_lines(container: Container, until: float, after: float = 0.0) -> Iterator[Line]:
+def read_lines(container: DockerContainer, until: float, after: float = 0.0) -> Iterator[OutputLine]:
     """The lines of all stored runs between two times. Older lines have been rotated away."""
     for number, run in enumerate(container.runs):
         log = _log(container, number, run)
         for position in range(log.after(after, until), log.count(until)):
             if log.moment(position) > after:
-                yield Line(log.moment(position), log.text(position))
+                yield OutputLine(log.moment(position), log.text(position))
 
 
-async def follow_lines(container: Container, clock: Callable[[], float], since: float) -> AsyncIterator[Line]:
+async def follow_lines(
+    container: DockerContainer, clock: Callable[[], float], since: float
+) -> AsyncIterator[OutputLine]:
     """Yield the lines after a time as they are written, until the container stops, even for a moment."""
     run = container.last.started
     while True:
@@ -62,7 +64,7 @@ async def follow_lines(container: Container, clock: Callable[[], float], since: 
         await asyncio.sleep(_POLL_INTERVAL)
 
 
-def program_of(container: Container) -> Body:
+def program_of(container: DockerContainer) -> Body:
     """A container's program as a container of a pod's spec."""
     body = container.body
     pairs = (entry.partition("=") for entry in body.get("Env") or ())
@@ -76,6 +78,6 @@ def program_of(container: Container) -> Body:
     }
 
 
-def _log(container: Container, number: int, run: Run) -> RunLog:
+def _log(container: DockerContainer, number: int, run: Run) -> RunLog:
     style = log_style_of(program_of(container)) if run.output is None else LogStyle(tuple(run.output.splitlines()))
     return RunLog(f"{container.id}/{number}", style, run.started, run.finished or None)

@@ -11,7 +11,7 @@ from core.simulator.addresses import host_of, listen_publicly
 from core.simulator.applications import Application, datagram, handler
 from core.simulator.docker.errors import port_taken
 from core.simulator.docker.output import program_of
-from core.simulator.docker.records import Body, Container
+from core.simulator.docker.records import Body, DockerContainer
 from core.simulator.kubernetes.kubelet.images import listens_on
 from core.simulator.ports import LOOPBACK, Handler, Reader, Writer
 
@@ -22,7 +22,7 @@ _FIRST_FREE = 32768
 
 
 @dataclass(frozen=True, slots=True)
-class Binding:
+class PortBinding:
     """A port of the host and the container's port behind it. Only the host itself can reach `loopback` ports."""
 
     host: int
@@ -41,13 +41,13 @@ class PublishedPorts:
 
     def __init__(self, machine: Machine) -> None:
         self._machine = machine
-        self._bound: dict[str, dict[Binding, Any]] = {}
+        self._bound: dict[str, dict[PortBinding, Any]] = {}
 
-    def of(self, container: Container) -> list[Binding]:
+    def of(self, container: DockerContainer) -> list[PortBinding]:
         """The current published ports of a container."""
         return list(self._bound.get(container.id, {}))
 
-    async def open(self, container: Container) -> None:
+    async def open(self, container: DockerContainer) -> None:
         """Publish a container's ports. Raises `EngineError` and publishes none if one is in use."""
         bound = self._bound.setdefault(container.id, {})
         try:
@@ -57,7 +57,7 @@ class PublishedPorts:
             self.close(container)
             raise
 
-    def close(self, container: Container) -> None:
+    def close(self, container: DockerContainer) -> None:
         """Close a container's published ports."""
         for binding, listener in self._bound.pop(container.id, {}).items():
             if binding.protocol == "tcp":
@@ -73,9 +73,9 @@ class PublishedPorts:
                     listener.close()
         self._bound.clear()
 
-    def _requested_bindings(self, container: Container) -> list[Binding]:
+    def _requested_bindings(self, container: DockerContainer) -> list[PortBinding]:
         bindings: Body = container.host.get("PortBindings") or {}
-        requested: list[Binding] = []
+        requested: list[PortBinding] = []
         for key, host_bindings in bindings.items():
             container_port, _, protocol = key.partition("/")
             for host_binding in host_bindings or [{}]:
@@ -83,14 +83,14 @@ class PublishedPorts:
                     {binding.host for binding in requested}
                 )
                 loopback = host_binding.get("HostIp") in LOOPBACK
-                requested.append(Binding(number, int(container_port), protocol or "tcp", loopback))
+                requested.append(PortBinding(number, int(container_port), protocol or "tcp", loopback))
         return requested
 
     def _free_port(self, reserved: set[int]) -> int:
         used_ports = reserved | {binding.host for bound in self._bound.values() for binding in bound}
         return next(number for number in range(_FIRST_FREE, 65536) if number not in used_ports)
 
-    async def _listen(self, container: Container, binding: Binding) -> Any:
+    async def _listen(self, container: DockerContainer, binding: PortBinding) -> Any:
         address = f"0.0.0.0:{binding.host}"
         published = (existing for bound in self._bound.values() for existing, listener in bound.items())
         if any((existing.host, existing.protocol) == (binding.host, binding.protocol) for existing in published):
@@ -106,7 +106,7 @@ class PublishedPorts:
             self._machine.ports.listen(binding.host, proxy, loopback=binding.loopback)
         return listener
 
-    async def _open(self, container: Container, binding: Binding) -> Any:
+    async def _open(self, container: DockerContainer, binding: PortBinding) -> Any:
         if binding.loopback:
             return None
         address = host_of(self._machine.address)
@@ -126,12 +126,12 @@ class PublishedPorts:
         return connected
 
 
-def server_identity(container: Container) -> Application:
+def server_identity(container: DockerContainer) -> Application:
     """The identity with which a container's servers respond."""
     return Application(container.name, container.id[:12], container.reference)
 
 
-def listener_of(container: Container, port: int) -> Handler | None:
+def listener_of(container: DockerContainer, port: int) -> Handler | None:
     """The handler of a port inside a container, None if nothing listens there."""
     exposed = [key.partition("/")[0] for key in container.body.get("ExposedPorts") or {}]
     ports = [{"containerPort": int(number)} for number in exposed]
@@ -139,7 +139,7 @@ def listener_of(container: Container, port: int) -> Handler | None:
     return handler(server_identity(container)) if open_ports is None or port in open_ports else None
 
 
-def _proxy_to(container: Container, port: int) -> Handler:
+def _proxy_to(container: DockerContainer, port: int) -> Handler:
     """The host's proxy: it accepts every connection, and closes it if nothing listens in the container."""
 
     async def close_at_once(reader: Reader, writer: Writer) -> None:

@@ -29,7 +29,7 @@ class Run(msgspec.Struct):
     result: int | None = None
 
 
-class Endpoint(msgspec.Struct):
+class NetworkEndpoint(msgspec.Struct):
     """A container's endpoint in a network; `requested_address` is empty for any address."""
 
     address: str = ""
@@ -37,7 +37,7 @@ class Endpoint(msgspec.Struct):
     aliases: list[str] = []
 
 
-class Container(msgspec.Struct):
+class DockerContainer(msgspec.Struct):
     """A container. `body` is its creation request, `boot` the id of the machine's boot in which it was last started.
 
     `stopped` means stopped by a user; `endpoints` are by network, `volumes` are its anonymous volumes by path.
@@ -54,7 +54,9 @@ class Container(msgspec.Struct):
     restarts: int = 0
     boot: str = ""
     error: str = ""
-    endpoints: dict[str, Endpoint] = msgspec.field(name="places", default_factory=dict)  # its key in all releases
+    endpoints: dict[str, NetworkEndpoint] = msgspec.field(
+        name="places", default_factory=dict
+    )  # its key in all releases
     volumes: dict[str, str] = {}
 
     @property
@@ -124,7 +126,7 @@ class Network(msgspec.Struct):
     labels: dict[str, str] = {}
 
 
-class Volume(msgspec.Struct):
+class DockerVolume(msgspec.Struct):
     """A volume."""
 
     name: str
@@ -132,9 +134,9 @@ class Volume(msgspec.Struct):
     labels: dict[str, str] = {}
 
 
-class Resources(msgspec.Struct):
+class DockerResources(msgspec.Struct):
     """All other records: images, networks and volumes."""
 
     images: list[Image] = []
     networks: list[Network] = []
-    volumes: list[Volume] = []
+    volumes: list[DockerVolume] = []

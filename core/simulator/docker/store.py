@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
-from core.simulator.docker.records import Container, Resources
+from core.simulator.docker.records import DockerContainer, DockerResources
 from core.simulator.filesystem import Files
 
 ROOT = "/var/lib/docker"
@@ -18,30 +18,30 @@ class Store:
     def __init__(self, files: Files) -> None:
         self._files = files
 
-    def containers(self) -> list[Container]:
+    def containers(self) -> list[DockerContainer]:
         """The stored containers."""
         contents = (self._files.read(_path(id)) for id in self._files.listing(_CONTAINERS))
-        return [msgspec.json.decode(content, type=Container) for content in contents if content]
+        return [msgspec.json.decode(content, type=DockerContainer) for content in contents if content]
 
-    def save(self, container: Container) -> None:
+    def save(self, container: DockerContainer) -> None:
         """Store a container."""
         self._files.write(_path(container.id), msgspec.json.encode(container), 0o600)
 
-    def forget(self, container: Container) -> None:
+    def forget(self, container: DockerContainer) -> None:
         """Delete a container's record and files."""
         self._files.remove(f"{_CONTAINERS}/{container.id}")
         self._files.remove(f"{ROOT}/overlay2/{container.id}")
 
-    def layer(self, container: Container) -> str:
+    def layer(self, container: DockerContainer) -> str:
         """The directory of the files that were added to a container."""
         return f"{ROOT}/overlay2/{container.id}/diff"
 
-    def resources(self) -> Resources:
+    def resources(self) -> DockerResources:
         """The stored images, networks and volumes."""
         content = self._files.read(_RESOURCES)
-        return msgspec.json.decode(content, type=Resources) if content else Resources()
+        return msgspec.json.decode(content, type=DockerResources) if content else DockerResources()
 
-    def save_resources(self, resources: Resources) -> None:
+    def save_resources(self, resources: DockerResources) -> None:
         """Store the images, networks and volumes."""
         self._files.write(_RESOURCES, msgspec.json.encode(resources), 0o600)
 

@@ -28,7 +28,7 @@ class Permission:
 
 
 @dataclass(slots=True)
-class Access:
+class EtcdAccess:
     """Users, roles and permissions, checked only while `enabled`; `revision` counts changes."""
 
     enabled: bool = False

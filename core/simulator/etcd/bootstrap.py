@@ -13,7 +13,7 @@ from core.simulator.etcd.cluster import EtcdCluster
 from core.simulator.etcd.member import Member, cluster_id, member_id
 
 
-class StartFailed(Exception):
+class BootstrapFailed(Exception):
     """etcd cannot start; the text is its last log message."""
 
 
@@ -92,7 +92,7 @@ def find_member(
     if identity is not None:
         return _rejoin(identity, etcd_clusters)
     if configuration.name not in configuration.initial_cluster:
-        raise StartFailed(f"couldn't find local name {configuration.name!r} in the initial cluster configuration")
+        raise BootstrapFailed(f"couldn't find local name {configuration.name!r} in the initial cluster configuration")
     return (
         _join(configuration, etcd_clusters)
         if configuration.existing
@@ -103,7 +103,7 @@ def find_member(
 def _rejoin(identity: Identity, etcd_clusters: EtcdClusters) -> tuple[EtcdCluster, Member | None]:
     etcd_cluster = etcd_clusters.get(key_of(identity.cluster))
     if etcd_cluster is None:
-        raise StartFailed(f"request cluster ID mismatch: no peer has the local cluster ID {identity.cluster:x}")
+        raise BootstrapFailed(f"request cluster ID mismatch: no peer has the local cluster ID {identity.cluster:x}")
     return etcd_cluster, etcd_cluster.members.get(identity.member)
 
 
@@ -124,7 +124,7 @@ def _bootstrap(
     member = etcd_cluster.members.get(local_id)
     peers_running = any(peer_member.up for peer_member in etcd_cluster.members.values() if peer_member.id != local_id)
     if member is None or (member.started and peers_running):
-        raise StartFailed(f"member {local_id:x} has already been bootstrapped")
+        raise BootstrapFailed(f"member {local_id:x} has already been bootstrapped")
     return etcd_cluster, member
 
 
@@ -139,7 +139,7 @@ def _join(configuration: Configuration, etcd_clusters: EtcdClusters) -> tuple[Et
         (candidate for candidate in etcd_clusters.values() if _is_reachable(candidate, peer_urls)), None
     )
     if etcd_cluster is None:
-        raise StartFailed(
+        raise BootstrapFailed(
             "cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs"
         )
     _check_initial_cluster(configuration, etcd_cluster)
@@ -163,4 +163,4 @@ def _check_initial_cluster(configuration: Configuration, etcd_cluster: EtcdClust
     elif missing := sorted(set(peer_urls) - set(configuration.initial_cluster.values())):
         problem = f"PeerURLs: no match found for existing member ({missing[0]})"
     if problem:
-        raise StartFailed(f"error validating peerURLs {sorted(peer_urls)}: {problem}")
+        raise BootstrapFailed(f"error validating peerURLs {sorted(peer_urls)}: {problem}")

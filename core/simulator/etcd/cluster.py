@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable, Iterable, Sequence
 
 from core.simulator.etcd import errors
-from core.simulator.etcd.access import Access
+from core.simulator.etcd.access import EtcdAccess
 from core.simulator.etcd.errors import EtcdError, TimedOut
 from core.simulator.etcd.keys import Keys
 from core.simulator.etcd.member import Member, Process, cluster_id, member_id
@@ -53,7 +53,7 @@ class EtcdCluster:
         self.compacted = 0
         self.term = 1
         self.keys = Keys()
-        self.access = Access()
+        self.access = EtcdAccess()
         self.clock = clock
         self.pace = pace
         self.objects = Objects()

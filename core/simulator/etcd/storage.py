@@ -6,7 +6,7 @@ import json
 from dataclasses import asdict
 from typing import Any
 
-from core.simulator.etcd.access import Access, Permission
+from core.simulator.etcd.access import EtcdAccess, Permission
 from core.simulator.etcd.cluster import EtcdCluster
 from core.simulator.etcd.keys import KeyValue, Range
 from core.simulator.etcd.member import Member
@@ -57,10 +57,10 @@ def load(content: bytes) -> EtcdCluster:
     return etcd_cluster
 
 
-def _access(document: dict[str, Any]) -> Access:
+def _access(document: dict[str, Any]) -> EtcdAccess:
     roles = {
         name: [Permission(permission["kind"], Range(**permission["keys"])) for permission in granted]
         for name, granted in document["roles"].items()
     }
     users = {name: set(granted) for name, granted in document["users"].items()}
-    return Access(document["enabled"], document["revision"], users, roles)
+    return EtcdAccess(document["enabled"], document["revision"], users, roles)

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from core.simulator.addresses import host_of, listen_publicly
-from core.simulator.gateway.statistics import Counter, Proxy, Server, answer_commands
+from core.simulator.gateway.statistics import Counter, HaproxyServer, Proxy, answer_commands
 from core.simulator.machine.program import Context, ProgramFailed, program
 from core.simulator.ports import Handler, Reader, Writer
 from core.support.listeners import open_listener
@@ -152,7 +152,7 @@ class Haproxy:
 
     def _proxy(self, frontend: Frontend) -> Proxy:
         servers = [
-            Server(
+            HaproxyServer(
                 f"{host}:{port}", self._is_reachable(host, port), frontend.servers.setdefault((host, port), Counter())
             )
             for host, port in frontend.targets

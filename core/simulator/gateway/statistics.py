@@ -66,7 +66,7 @@ class Counter:
 
 
 @dataclass(frozen=True)
-class Server:
+class HaproxyServer:
     """A server of a backend, and whether it is reachable."""
 
     address: str
@@ -80,7 +80,7 @@ class Proxy:
 
     name: str
     counter: Counter
-    servers: Sequence[Server]
+    servers: Sequence[HaproxyServer]
 
 
 def answer_commands(command: str, proxies: Sequence[Proxy], uptime: float) -> str:

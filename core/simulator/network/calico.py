@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from datetime import UTC, datetime
 from typing import Any
 
-from core.simulator.network.store import Access, AddressesExhausted, KeyStore, Store
+from core.simulator.network.store import Access, AddressesExhausted, KeyStore, NetworkStore
 
 RESOURCES = "/calico/resources/v3/projectcalico.org"
 _BLOCKS = "/calico/ipam/v2/assignment/ipv4/block"
@@ -35,7 +35,7 @@ def resource(kind: str, name: str, spec: dict[str, Any]) -> dict[str, Any]:
     return {"kind": kind, "apiVersion": "projectcalico.org/v3", "metadata": metadata, "spec": spec}
 
 
-def register(store: Store, node: str, address: str, pool: str) -> str:
+def register(store: NetworkStore, node: str, address: str, pool: str) -> str:
     """Register a node with a block of the pool's addresses, and return the block; an existing block is kept."""
     block = block_of(store, node) or _free_block(store, pool)
     tunnel = str(ipaddress.ip_network(block)[0])
@@ -69,7 +69,7 @@ def tunnels_of_others(store: KeyStore, node: str) -> list[str]:
     return [spec["ipv4VXLANTunnelAddr"] for spec in others if spec.get("ipv4VXLANTunnelAddr")]
 
 
-def _free_block(store: Store, pool: str) -> str:
+def _free_block(store: NetworkStore, pool: str) -> str:
     allocated = {json.loads(pair.value)["cidr"] for pair in store.list_pairs(f"{_BLOCKS}/")}
     network = ipaddress.ip_network(pool)
     blocks = network.subnets(new_prefix=max(_BLOCK_BITS, network.prefixlen))

@@ -8,10 +8,10 @@ from typing import Any
 
 import yaml
 
-from core.simulator.etcd.etcdctl.client import Machine, World
-from core.simulator.etcd.etcdctl.printing import Output
+from core.simulator.etcd.etcdctl.client import ClientMachine, ClientWorld
+from core.simulator.etcd.etcdctl.printing import EtcdctlOutput
 from core.simulator.network.calico import access, delete_node, resource, resource_key
-from core.simulator.network.store import Access, Store, StoreErrors
+from core.simulator.network.store import Access, NetworkStore, StoreErrors
 
 KINDS = {
     "node": ("nodes", "Node"),
@@ -23,10 +23,10 @@ KINDS = {
 
 
 async def calicoctl(
-    world: World, machine: Machine, arguments: Sequence[str], environ: Mapping[str, str], document: str
-) -> Output:
+    world: ClientWorld, machine: ClientMachine, arguments: Sequence[str], environ: Mapping[str, str], document: str
+) -> EtcdctlOutput:
     """Run calicoctl on a machine; `document` is its standard input."""
-    store = Store.open(world, machine, _configured(machine) or access(environ))
+    store = NetworkStore.open(world, machine, _configured(machine) or access(environ))
     try:
         match list(arguments):
             case ["get", kind, name, "-o", "json"] if _is_known(kind):
@@ -36,11 +36,11 @@ async def calicoctl(
             case ["delete", kind, name, *flags] if _is_known(kind):
                 return _delete(store, kind, name, "--skip-not-exists" in flags)
     except StoreErrors as error:
-        return Output(stderr=f"Failed to execute command: {error}\n", status=1)
-    return Output(stderr=f"gondolier simulator: unknown command: calicoctl {' '.join(arguments)}\n", status=127)
+        return EtcdctlOutput(stderr=f"Failed to execute command: {error}\n", status=1)
+    return EtcdctlOutput(stderr=f"gondolier simulator: unknown command: calicoctl {' '.join(arguments)}\n", status=127)
 
 
-def _configured(machine: Machine) -> Access | None:
+def _configured(machine: ClientMachine) -> Access | None:
     """The etcd access from the default configuration file, if it exists. The file takes precedence over variables."""
     document = yaml.safe_load(machine.files.read("/etc/calico/calicoctl.cfg") or b"")
     names = ("etcdEndpoints", "etcdCACertFile", "etcdCertFile", "etcdKeyFile")
@@ -55,15 +55,15 @@ def _singular(kind: str) -> str:
     return kind.lower().removesuffix("s") if kind.lower().removesuffix("s") in KINDS else kind.lower()
 
 
-def _get(store: Store, kind: str, name: str) -> Output:
+def _get(store: NetworkStore, kind: str, name: str) -> EtcdctlOutput:
     plural, title = KINDS[_singular(kind)]
     value = store.get(resource_key(plural, name))
     if value is None:
-        return Output(stderr=f"resource does not exist: {title}({name}) with error: <nil>\n", status=1)
-    return Output(json.dumps(json.loads(value), indent=2) + "\n")
+        return EtcdctlOutput(stderr=f"resource does not exist: {title}({name}) with error: <nil>\n", status=1)
+    return EtcdctlOutput(json.dumps(json.loads(value), indent=2) + "\n")
 
 
-def _apply(store: Store, document: dict[str, Any]) -> Output:
+def _apply(store: NetworkStore, document: dict[str, Any]) -> EtcdctlOutput:
     plural, title = KINDS[document["kind"].lower()]
     name = document["metadata"]["name"]
     existing = store.get(resource_key(plural, name))
@@ -71,13 +71,13 @@ def _apply(store: Store, document: dict[str, Any]) -> Output:
     if existing is not None:
         desired["metadata"] = json.loads(existing)["metadata"]
     store.put(resource_key(plural, name), desired)
-    return Output(f"Successfully applied 1 '{title}' resource(s)\n")
+    return EtcdctlOutput(f"Successfully applied 1 '{title}' resource(s)\n")
 
 
-def _delete(store: Store, kind: str, name: str, skip_missing: bool) -> Output:
+def _delete(store: NetworkStore, kind: str, name: str, skip_missing: bool) -> EtcdctlOutput:
     plural, title = KINDS[_singular(kind)]
     deleted = delete_node(store, name) if plural == "nodes" else bool(store.delete(resource_key(plural, name)))
     if deleted or skip_missing:
-        return Output(f"Successfully deleted {int(deleted)} '{title}' resource(s)\n")
+        return EtcdctlOutput(f"Successfully deleted {int(deleted)} '{title}' resource(s)\n")
     text = f"resource does not exist: {title}({name}) with error: <nil>"
-    return Output(stderr=f"Failed to delete '{title}' resource: {text}\n", status=1)
+    return EtcdctlOutput(stderr=f"Failed to delete '{title}' resource: {text}\n", status=1)

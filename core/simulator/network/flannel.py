@@ -7,7 +7,7 @@ import json
 from dataclasses import dataclass
 from itertools import islice
 
-from core.simulator.network.store import AddressesExhausted, Store
+from core.simulator.network.store import AddressesExhausted, NetworkStore
 
 PREFIX = "/coreos.com/network"
 _SUBNET_BITS = 24
@@ -31,12 +31,12 @@ class Lease:
         )
 
 
-def is_leased(store: Store, address: str, prefix: str = PREFIX) -> bool:
+def is_leased(store: NetworkStore, address: str, prefix: str = PREFIX) -> bool:
     """Whether a machine has a subnet."""
     return any(json.loads(pair.value)["PublicIP"] == address for pair in store.list_pairs(f"{prefix}/subnets/"))
 
 
-def lease(store: Store, address: str, prefix: str = PREFIX) -> Lease | None:
+def lease(store: NetworkStore, address: str, prefix: str = PREFIX) -> Lease | None:
     """Lease a subnet, the previous one if possible; None while the network is not configured."""
     configuration = store.get(f"{prefix}/config")
     if configuration is None:

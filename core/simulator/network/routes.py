@@ -12,12 +12,12 @@ import msgspec
 from core.simulator.applications import Application, datagram, handler
 from core.simulator.kubernetes.ingresses import CONTROLLER
 from core.simulator.kubernetes.kubelet.images import short_name
-from core.simulator.kubernetes.kubelet.listeners import Pod
+from core.simulator.kubernetes.kubelet.listeners import ListeningPod
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.kubernetes.unstructured import Object
 from core.simulator.network.cluster_dns import ClusterDns, dns_handler
 from core.simulator.network.ingress import HTTP, HTTPS, IngressController
-from core.simulator.network.rows import Node, Service, Slice
+from core.simulator.network.rows import NodeRow, ServiceRow, Slice
 from core.simulator.ports import Handler
 
 if TYPE_CHECKING:
@@ -45,17 +45,17 @@ def objects_of_cluster(machine: Machine) -> Objects | None:
     # A restore leaves the previous etcd behind, with the same nodes but without a running member.
     for etcd_cluster in sorted(machine.world.etcd_clusters.values(), key=lambda candidate: not candidate.is_running()):
         raw = etcd_cluster.objects.raw("nodes", "", machine.name)
-        node = msgspec.json.decode(raw, type=Node) if raw else Node()
+        node = msgspec.json.decode(raw, type=NodeRow) if raw else NodeRow()
         if any(address.address == machine.address for address in node.status.addresses):
             return etcd_cluster.objects
     return None
 
 
-def pod_at(objects: Objects, address: str) -> Pod | None:
+def pod_at(objects: Objects, address: str) -> ListeningPod | None:
     """The running pod with this address."""
     # Decode only pods that contain the address: decoding thousands would dominate the time.
     mark = f'"{address}"'.encode()
-    pods = (msgspec.json.decode(raw, type=Pod) for _, raw in objects.items("pods") if mark in raw)
+    pods = (msgspec.json.decode(raw, type=ListeningPod) for _, raw in objects.items("pods") if mark in raw)
     return next((pod for pod in pods if pod.status.pod_ip == address and pod.status.phase == "Running"), None)
 
 
@@ -80,7 +80,7 @@ class PodRoute:
         named = backend.get("service") or {}
         if (raw := objects.raw("services", namespace, named.get("name", ""))) is None:
             return None
-        service, wanted = msgspec.json.decode(raw, type=Service), named.get("port") or {}
+        service, wanted = msgspec.json.decode(raw, type=ServiceRow), named.get("port") or {}
         numbers = (each.port for each in service.spec.ports if each.name == wanted.get("name"))
         endpoints = targets(objects, service, wanted.get("number") or next(numbers, 0))
         pods = (self.machine.world.route(self.machine, *each) for each in random.sample(endpoints, len(endpoints)))
@@ -117,7 +117,7 @@ class ServiceRoute:
         return self.machine.world.route(self.machine, *endpoints[counters[key] % len(endpoints)]) if endpoints else None
 
 
-def targets(objects: Objects, service: Service, port: int, protocol: str = "TCP") -> list[tuple[str, int]]:
+def targets(objects: Objects, service: ServiceRow, port: int, protocol: str = "TCP") -> list[tuple[str, int]]:
     """The ready endpoints behind a Service's port."""
     names = {
         service_port.name
@@ -140,6 +140,6 @@ def targets(objects: Objects, service: Service, port: int, protocol: str = "TCP"
     return sorted(endpoints)
 
 
-def _service_at(objects: Objects, address: str) -> Service | None:
-    services = objects.rows("services", Service)
+def _service_at(objects: Objects, address: str) -> ServiceRow | None:
+    services = objects.rows("services", ServiceRow)
     return next((service for service in services if service.spec.cluster_ip == address), None)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
-from core.simulator.kubernetes.kubelet.listeners import Metadata
+from core.simulator.kubernetes.kubelet.listeners import ListenerMetadata
 
 
 class SliceEndpoint(msgspec.Struct):
@@ -14,7 +14,7 @@ class SliceEndpoint(msgspec.Struct):
     conditions: dict[str, bool | None] = {}
 
 
-class SlicePort(msgspec.Struct):
+class SlicePortRow(msgspec.Struct):
     """A port of the endpoints."""
 
     port: int | None = None
@@ -34,10 +34,10 @@ class Slice(msgspec.Struct):
 
     metadata: SliceMetadata
     endpoints: list[SliceEndpoint] | None = None
-    ports: list[SlicePort] | None = None
+    ports: list[SlicePortRow] | None = None
 
 
-class ServicePort(msgspec.Struct):
+class ServicePortRow(msgspec.Struct):
     """A port of a Service."""
 
     port: int
@@ -45,18 +45,18 @@ class ServicePort(msgspec.Struct):
     protocol: str = "TCP"
 
 
-class ServiceSpec(msgspec.Struct):
+class ServiceSpecRow(msgspec.Struct):
     """A Service's address and ports."""
 
     cluster_ip: str = msgspec.field(default="", name="clusterIP")
-    ports: list[ServicePort] = []
+    ports: list[ServicePortRow] = []
 
 
-class Service(msgspec.Struct):
+class ServiceRow(msgspec.Struct):
     """A Service."""
 
-    metadata: Metadata
-    spec: ServiceSpec = msgspec.field(default_factory=ServiceSpec)
+    metadata: ListenerMetadata
+    spec: ServiceSpecRow = msgspec.field(default_factory=ServiceSpecRow)
 
 
 class NodeAddress(msgspec.Struct):
@@ -66,13 +66,13 @@ class NodeAddress(msgspec.Struct):
     address: str
 
 
-class NodeStatus(msgspec.Struct):
+class NodeStatusRow(msgspec.Struct):
     """A node's addresses."""
 
     addresses: list[NodeAddress] = []
 
 
-class Node(msgspec.Struct):
+class NodeRow(msgspec.Struct):
     """A node."""
 
-    status: NodeStatus = msgspec.field(default_factory=NodeStatus)
+    status: NodeStatusRow = msgspec.field(default_factory=NodeStatusRow)

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from typing import Any, Protocol
 
 from core.simulator.etcd.errors import EtcdError
-from core.simulator.etcd.etcdctl.client import Client, Machine, World
-from core.simulator.etcd.etcdctl.options import Options, UsageError
+from core.simulator.etcd.etcdctl.client import ClientMachine, ClientWorld, EtcdClient
+from core.simulator.etcd.etcdctl.options import EtcdctlOptions, UsageError
 from core.simulator.etcd.keys import KeyValue, Range
 
 
@@ -19,7 +19,7 @@ class AddressesExhausted(Exception):
 StoreErrors = (EtcdError, UsageError, AddressesExhausted)
 """Errors while a network gets its addresses: rejected by etcd, missing file, or no free address; the text has details.
 
-Every method of `Store` raises the first two.
+Every method of `NetworkStore` raises the first two.
 """
 
 
@@ -42,16 +42,16 @@ class Access:
 
 
 @dataclass(frozen=True, slots=True)
-class Store:
+class NetworkStore:
     """The key-value store as seen by one user. Every method raises one of `StoreErrors`."""
 
-    client: Client
+    client: EtcdClient
 
     @classmethod
-    def open(cls, world: World, machine: Machine, access: Access) -> Store:
+    def open(cls, world: ClientWorld, machine: ClientMachine, access: Access) -> NetworkStore:
         """Open the store from a machine."""
         flags = {"endpoints": access.endpoints, "cacert": access.authority, "cert": access.certificate}
-        return cls(Client(world, machine, Options((), flags | {"key": access.key})))
+        return cls(EtcdClient(world, machine, EtcdctlOptions((), flags | {"key": access.key})))
 
     def get(self, key: str) -> str | None:
         """A key's value, None if it does not exist."""

@@ -30,8 +30,8 @@ from core.agent.backups.parts import Counts, Part, SavedEtcd, SavedVolume
 from core.agent.backups.rehearsal import rehearse_newest
 from core.agent.backups.repository import Writer
 from core.agent.backups.restic import NO_REPOSITORY, Restic, ResticError
-from core.agent.backups.service import Outcome, Postponed, Service
-from core.agent.backups.settings import FOLDER, SETTINGS, Settings, decode_settings
+from core.agent.backups.service import BackupService, Outcome, Postponed
+from core.agent.backups.settings import FOLDER, SETTINGS, BackupSettings, decode_settings
 from core.agent.backups.sources import Found, Source, docker_volumes, host_paths
 from core.agent.common.kubernetes import Api
 from core.agent.rehearsals.jobs import Question, Survey
@@ -75,9 +75,9 @@ class Backups:
             self._task.cancel()
 
 
-async def _run(settings: Settings, saver: _Saver) -> None:
+async def _run(settings: BackupSettings, saver: _Saver) -> None:
     try:
-        service = await asyncio.to_thread(Service, settings, saver)
+        service = await asyncio.to_thread(BackupService, settings, saver)
         while True:
             await asyncio.to_thread(service.tick)
             await asyncio.sleep(_TICK)
@@ -88,7 +88,7 @@ async def _run(settings: Settings, saver: _Saver) -> None:
 class _Saver:
     """Implements the service's `Machine`, for calls from its thread. Once it `is_stopped`, they change nothing."""
 
-    def __init__(self, context: Context, settings: Settings) -> None:
+    def __init__(self, context: Context, settings: BackupSettings) -> None:
         self._context, self._machine, self._files = context, context.machine, context.machine.files
         self._settings, self._loop = settings, asyncio.get_running_loop()
         self.is_stopped = False

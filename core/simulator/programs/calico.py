@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from core.simulator.machine.program import Context, program
 from core.simulator.network.calico import access, register, tunnels_of_others
 from core.simulator.network.routes import open_pod_network
-from core.simulator.network.store import Store, StoreErrors
+from core.simulator.network.store import NetworkStore, StoreErrors
 from core.simulator.ports import Reader, Writer
 
 FELIX_PORT = 9099
@@ -67,8 +67,8 @@ class CalicoNode:
         return self._environ.get("NODENAME", self._context.machine.name)
 
     @property
-    def _store(self) -> Store:
-        return Store.open(self._context.world, self._context.machine, access(self._environ))
+    def _store(self) -> NetworkStore:
+        return NetworkStore.open(self._context.world, self._context.machine, access(self._environ))
 
     async def _keep_registered(self) -> None:
         """Register again if the datastore has lost the machine (`calico-node -monitor-addresses`)."""

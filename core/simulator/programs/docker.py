@@ -14,7 +14,7 @@ from core.support.unix_sockets import socket_directory
 
 if TYPE_CHECKING:
     from core.simulator.docker.engine import Engine
-    from core.simulator.docker.web.server import Server
+    from core.simulator.docker.web.server import EngineServer
     from core.simulator.machine.machine import Machine
 
 SOCKET = "/run/docker.sock"
@@ -29,19 +29,19 @@ class Dockerd:
         self._context = context
         self._machine = context.machine
         self._folder: Path | None = None
-        self._server: Server | None = None
+        self._server: EngineServer | None = None
         self._started_with: dict[str, Any] = {}
 
     async def start(self) -> None:
         """Restore the engine's containers and serve its API."""
-        from core.simulator.docker.web.server import Server
+        from core.simulator.docker.web.server import EngineServer
 
         self._started_with = self._settings()
         engine = engine_of(self._machine)
         await engine.start_daemon(self._started_with.get("bip", ""))
         # Paths of sockets are limited in length, and the home's path may be too long.
         self._folder = socket_directory("docker.sock")
-        self._server = Server(engine, self._folder / "docker.sock")
+        self._server = EngineServer(engine, self._folder / "docker.sock")
         await self._server.start()
         self._machine.files.write(SOCKET, b"", 0o660)
         self._machine.ports.sockets[SOCKET] = self._folder / "docker.sock"

@@ -21,8 +21,8 @@ from core.agent.alerts.cluster import Cluster
 from core.agent.alerts.docker import DockerHost
 from core.agent.certificates.election import Election, Lease
 from core.agent.certificates.records import Record, Records, certificate_name
-from core.agent.certificates.renewal import Agent
-from core.agent.certificates.settings import Settings
+from core.agent.certificates.renewal import Renewal
+from core.agent.certificates.settings import AcmeSettings
 from core.agent.common.disk_space import Disk
 from core.agent.common.kubernetes import AnyApi, Api
 from core.agent.common.probe import Answer, Request
@@ -30,8 +30,8 @@ from core.simulator.addresses import host_of, socket_url
 from core.simulator.errors import MachineError
 from core.simulator.gateway.watching import client_context
 from core.simulator.machine.machine import Machine
+from core.simulator.machine.probing import answer_of
 from core.simulator.machine.program import Context, program
-from core.simulator.machine.visiting import answer_of
 from core.simulator.network.tls import LIFETIME, new_pair
 
 T = TypeVar("T")
@@ -47,7 +47,7 @@ class _Ordering:
     Every name leads to the gateways, except those below `.invalid`, which never exist (RFC 6761).
     """
 
-    def __init__(self, settings: Settings) -> None:
+    def __init__(self, settings: AcmeSettings) -> None:
         self._settings = settings
         self._records: Records = {}
 
@@ -158,7 +158,7 @@ class Duties:
 
     def _of_host(self) -> Iterator[Any]:
         self._context.require_files(_HOST_SETTINGS)
-        settings = alerting.Settings(**json.loads(self._files.text(_HOST_SETTINGS)))
+        settings = alerting.AlertSettings(**json.loads(self._files.text(_HOST_SETTINGS)))
         machine = _Watched(self._context, "/var/lib/gondolier-alerts/ledger.json")
         engine = str(self._context.machine.ports.sockets.get("/run/docker.sock"))
         yield Alerts(settings, machine, DockerHost(settings, machine, engine), machine.log)
@@ -167,14 +167,14 @@ class Duties:
         self._context.require_files(*_KEYS)
         machine, account = _Watched(self._context, "/var/lib/private/gondolier-acme/ledger.json"), ""
         if text := self._files.text(f"{_FOLDER}/settings.json"):
-            settings = Settings(**json.loads(text))
+            settings = AcmeSettings(**json.loads(text))
             account = settings.account
             api = Api(self._connector(settings.server))
-            yield Agent(settings, api, _Ordering(settings), machine.log)
+            yield Renewal(settings, api, _Ordering(settings), machine.log)
         if text := self._files.text(f"{_FOLDER}/alerts.json"):
-            yield from self._alerting(alerting.Settings(**json.loads(text)), machine, account)
+            yield from self._alerting(alerting.AlertSettings(**json.loads(text)), machine, account)
 
-    def _alerting(self, settings: alerting.Settings, machine: _Watched, account: str) -> Iterator[Any]:
+    def _alerting(self, settings: alerting.AlertSettings, machine: _Watched, account: str) -> Iterator[Any]:
         addresses, world = {settings.node: "", **settings.control_planes}.values(), self._context.world
         api = AnyApi([Api(self._connector(f"https://{address}:6443")) for address in addresses])
         yield (election := Election(Lease(api, settings.node)))

@@ -7,7 +7,7 @@ from collections.abc import Callable
 
 from core.simulator.certificates import is_trusted
 from core.simulator.errors import MachineError
-from core.simulator.etcd.bootstrap import Configuration, Identity, StartFailed, find_member
+from core.simulator.etcd.bootstrap import BootstrapFailed, Configuration, Identity, find_member
 from core.simulator.etcd.cluster import EtcdCluster
 from core.simulator.etcd.member import Member, Process
 from core.simulator.etcd_clusters import (
@@ -47,7 +47,7 @@ class Etcd:
         self._context.require_files(*(environ[name] for name in needed if name in environ))
         try:
             etcd_cluster, member = self._enter()
-        except (StartFailed, MachineError) as failure:
+        except (BootstrapFailed, MachineError) as failure:
             raise ProgramFailed(f"discovery failed: {failure}") from failure
         if member is None:
             self._exit_soon()

@@ -7,7 +7,7 @@ import asyncio
 from core.simulator.machine.program import Context, ProgramFailed, program
 from core.simulator.network.flannel import PREFIX, Lease, is_leased, lease
 from core.simulator.network.routes import open_pod_network
-from core.simulator.network.store import Access, Store, StoreErrors
+from core.simulator.network.store import Access, NetworkStore, StoreErrors
 
 SUBNET_FILE = "/run/flannel/subnet.env"
 _BRIDGED = "net/bridge/bridge-nf-call-iptables"
@@ -22,7 +22,7 @@ class Flanneld:
     def __init__(self, context: Context) -> None:
         self._context = context
         options = ("etcd-endpoints", "etcd-cafile", "etcd-certfile", "etcd-keyfile")
-        self._store = Store.open(context.world, context.machine, Access(*map(context.option, options)))
+        self._store = NetworkStore.open(context.world, context.machine, Access(*map(context.option, options)))
 
     async def start(self) -> None:
         """Wait until a subnet can be leased; fails without the module br_netfilter."""

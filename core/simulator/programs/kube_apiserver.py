@@ -19,7 +19,7 @@ from core.simulator.kubernetes.server import ApiServer
 from core.simulator.kubernetes.settings import ServerSettings
 from core.simulator.kubernetes.unstructured import Object
 from core.simulator.machine.program import Context, ProgramFailed, program
-from core.simulator.network.store import Access, Store, StoreErrors
+from core.simulator.network.store import Access, NetworkStore, StoreErrors
 from core.simulator.ports import Reader, Writer
 
 _ETCD_TIMEOUT = 4.0
@@ -162,7 +162,7 @@ class KubeApiServer:
     def _connect_to_etcd(self) -> EtcdCluster:
         option = self._context.option
         access = Access(option("etcd-servers"), option("etcd-cafile"), option("etcd-certfile"), option("etcd-keyfile"))
-        client = Store.open(self._context.world, self._context.machine, access).client
+        client = NetworkStore.open(self._context.world, self._context.machine, access).client
         return client.authorize(_KEYS, write=True)[0]
 
     async def _listen(self) -> None:

@@ -21,7 +21,7 @@ from core.simulator.machine.runtime import Container
 from core.simulator.machine.tags import Tags
 from core.simulator.network.calico import access, block_of
 from core.simulator.network.custom import MARK, start_custom_network
-from core.simulator.network.store import Store, StoreErrors
+from core.simulator.network.store import NetworkStore, StoreErrors
 from core.simulator.programs.component import Component
 from core.simulator.programs.daemons import CONTAINERD, CRI_DOCKERD, runtime_problem
 from core.simulator.programs.docker import engine_of
@@ -219,7 +219,7 @@ def _block(context: Context) -> str:
     if files.exists(_CALICO):
         environ = dict(line.split("=", 1) for line in files.text(_CALICO).splitlines() if "=" in line)
         try:
-            store = Store.open(context.world, context.machine, access(environ))
+            store = NetworkStore.open(context.world, context.machine, access(environ))
             return block_of(store, environ.get("NODENAME", context.machine.name)) or ""
         except StoreErrors:
             return ""

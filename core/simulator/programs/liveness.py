@@ -7,8 +7,8 @@ from functools import partial
 
 from core.agent import liveness
 from core.agent.common.docker import SOCKET
+from core.simulator.machine.probing import answer_of
 from core.simulator.machine.program import Context, program
-from core.simulator.machine.visiting import answer_of
 
 
 @program("agent-liveness", "liveness.py")

@@ -6,7 +6,7 @@ import hashlib
 from collections.abc import Iterable, Sequence
 from contextlib import AbstractAsyncContextManager
 from dataclasses import dataclass, fields
-from typing import Protocol
+from typing import NamedTuple, Protocol
 
 import msgspec
 
@@ -24,6 +24,22 @@ KEPT = 5
 
 LATEST_START = 3600
 """For how many seconds a scheduled run that was missed, or had to wait for the last one, is still started."""
+
+
+class Origin(NamedTuple):
+    """The digests of a run's job, of its application, and of the replacement that it came before."""
+
+    job: str = ""
+    application: str = ""
+    replacement: str = ""
+
+    @classmethod
+    def of(cls, run: Run | Launch) -> Origin:
+        """Labels and annotations have it as a `mark`, with dots between the digests."""
+        return cls(*run.mark.split(".")[:3])
+
+    def has_application_of(self, other: Origin) -> bool:
+        return (self.job, self.application) == (other.job, other.application)
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,19 +76,12 @@ class Launch:
 
 @dataclass(frozen=True, slots=True)
 class Run(JobRun):
-    """A run with its `mark`: digests of its job, of its application, and of the replacement that it came before."""
+    """A run with its `Origin` as a `mark`."""
 
     mark: str = ""
 
-    def is_of(self, launch: Launch, digests: int) -> bool:
-        """Whether the first `digests` of its mark are those of the launch."""
-        return self.mark.split(".")[:digests] == launch.mark.split(".")[:digests]
-
     def without_mark(self) -> JobRun:
         return JobRun(*(getattr(self, field.name) for field in fields(JobRun)))
-
-
-SAME_JOB, SAME_APPLICATION, SAME_REPLACEMENT = 1, 2, 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -146,9 +155,9 @@ def is_due(launch: Launch, runs: Iterable[Run], versions: Versions) -> bool:
     """
     own = runs_of(launch, runs)
     if versions.differ:
-        return not (own and own[-1].state == "succeeded" and own[-1].is_of(launch, SAME_REPLACEMENT))
-    is_proven = any(run.state == "succeeded" and run.is_of(launch, SAME_JOB) for run in own)
-    return not is_proven or (own[-1].has_failed and own[-1].is_of(launch, SAME_APPLICATION))
+        return not (own and own[-1].state == "succeeded" and Origin.of(own[-1]) == Origin.of(launch))
+    is_proven = any(run.state == "succeeded" and Origin.of(run).job == Origin.of(launch).job for run in own)
+    return not is_proven or (own[-1].has_failed and Origin.of(own[-1]).has_application_of(Origin.of(launch)))
 
 
 def job_conditions(place: str, applications: Iterable[Application], runs: Sequence[Run]) -> tuple[ConditionStatus, ...]:
@@ -168,7 +177,7 @@ def _last_failure(launch: Launch, runs: Sequence[Run]) -> Run | None:
     if not (finished and finished[-1].has_failed):
         return None
     last = finished[-1]
-    return last if last.cause != VERSION or last.is_of(launch, SAME_APPLICATION) else None
+    return last if last.cause != VERSION or Origin.of(last).has_application_of(Origin.of(launch)) else None
 
 
 def _job_digest(job: Job) -> str:

@@ -61,7 +61,7 @@ def _progress(name: ObjectRef, workload: Object) -> str:
     return "" if text.startswith("complete") else text
 
 
-class Readiness:
+class ManifestReadiness:
     """Probe and apply of the workloads of a `subject`; `apply` gives up after `timeout` seconds without progress.
 
     `find` returns the subject's objects, or None while they do not exist.

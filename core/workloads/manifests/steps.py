@@ -30,7 +30,7 @@ from core.workloads.manifests.objects import (
     object_change,
     with_declared_node_ports,
 )
-from core.workloads.manifests.readiness import Readiness, workloads_of
+from core.workloads.manifests.readiness import ManifestReadiness, workloads_of
 from core.workloads.manifests.removal import FindDepartures, ManifestRemoval
 from core.workloads.object_reference import ObjectRef, reference_to
 from core.workloads.pods.admission import Webhook, awaiting_webhooks, silent_webhook
@@ -64,7 +64,7 @@ def _rollout_step(context: WorkloadContext, component: KubernetesManifest) -> St
     async def workloads() -> Sequence[ObjectRef]:
         return names
 
-    name, readiness = component.name, Readiness(context, component.name, component.timeout, workloads)
+    name, readiness = component.name, ManifestReadiness(context, component.name, component.timeout, workloads)
     step = component_step(name, Phase.MANIFESTS_READY, f"{name} is ready", readiness.probe, readiness.apply)
     return replace(step, deadline=deadline_for(component.timeout)) if component.wait and names else None
 

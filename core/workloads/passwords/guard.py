@@ -14,7 +14,7 @@ from core.model.schema.env_values import GeneratedValue
 from core.store.vault import MarkedSecret
 from core.workloads.passwords.declared import Declared, Server, declared_servers, holding
 from core.workloads.passwords.dialects import Answer, client_of
-from core.workloads.passwords.runtime import Installed, Runtime, given_logins
+from core.workloads.passwords.runtime import InstalledDatabase, Runtime, given_logins
 from core.workloads.variables import NOT_GENERATED, Value, is_file
 from core.workloads.versions.data import moment
 
@@ -141,7 +141,7 @@ class Guard:
             text = f"the password in the copy of {server.title} may be that from before {moment(settled.changed)}"
             yield self.runtime.loss(server.database.data, "copy", f"{text}, and {engine.title} keeps it")
 
-    async def _deleted_by_others(self, installed: Sequence[Installed]) -> list[Loss]:
+    async def _deleted_by_others(self, installed: Sequence[InstalledDatabase]) -> list[Loss]:
         """Claims that the run would create again, so that an application without its data would look well."""
         known = self.expected.union(*(each.claims for each in installed))
         needed = known & {claim for each in self._nearby() for claim in each.application.created_claims}
@@ -152,7 +152,7 @@ class Guard:
             if not await self.runtime.has_inherited(claim)
         ]
 
-    async def _left_behind(self, installed: Sequence[Installed]) -> list[Loss]:
+    async def _left_behind(self, installed: Sequence[InstalledDatabase]) -> list[Loss]:
         """Claims that stay while their application, perhaps under another name, goes on without their data."""
         used = {claim for each in self._nearby() for claim in each.application.claims}
         dropping = [(each, claim) for each in installed for claim in sorted(each.claims - used)]
@@ -164,7 +164,7 @@ class Guard:
             if claim in existing and not (successor.application.writable_claims - former.claims) & existing
         ]
 
-    def _successors(self, former: Installed, installed: Sequence[Installed]) -> list[Declared]:
+    def _successors(self, former: InstalledDatabase, installed: Sequence[InstalledDatabase]) -> list[Declared]:
         running = {(each.unit, each.name) for each in installed}
         same = [each for each in self.everybody if (each.unit, each.application.name) == (former.unit, former.name)]
         new = (each for each in self._nearby() if (each.unit, each.application.name) not in running)
@@ -176,7 +176,7 @@ class Guard:
         )
         return self.runtime.loss(claim, "unused", text)
 
-    async def _inherited(self, installed: Sequence[Installed]) -> list[Loss]:
+    async def _inherited(self, installed: Sequence[InstalledDatabase]) -> list[Loss]:
         """New generated values for data that was made with others; a database with a dialect has its own step."""
         losses, used = [], {claim for each in installed for claim in each.claims}
         for each in self._nearby():
@@ -221,6 +221,6 @@ def _credentials(client: Declared) -> dict[str, Value]:
     }
 
 
-def _is_like(declared: Declared, former: Installed) -> bool:
+def _is_like(declared: Declared, former: InstalledDatabase) -> bool:
     application = declared.application
     return bool(application.writable_claims) and program_of(application.image) == program_of(former.image)

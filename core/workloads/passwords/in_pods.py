@@ -15,7 +15,7 @@ from core.store.vault import MarkedSecret
 from core.support.errors import Transient, Trouble
 from core.workloads.passwords.declared import Declared, holding, holds
 from core.workloads.passwords.dialects import NOT_STARTED, Shell
-from core.workloads.passwords.runtime import Installed
+from core.workloads.passwords.runtime import InstalledDatabase
 from core.workloads.pods.claim_writers import replace_replicas
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import apply_owned, labels_of
@@ -52,10 +52,10 @@ class InPods:
         place = f"{self.name}:{data}" if is_file(data) else f"{self.name}/{self.context.tenant.namespace}/{data}"
         return Loss("volume" if is_file(data) else "claim", f"{place}:{aspect}", text)
 
-    async def installed(self) -> Sequence[Installed]:
+    async def installed(self) -> Sequence[InstalledDatabase]:
         return [each for workload in await own_workloads(self.context) for each in _applications(workload)]
 
-    async def secrets(self, installed: Installed) -> Mapping[str, str]:
+    async def secrets(self, installed: InstalledDatabase) -> Mapping[str, str]:
         secret = await self._secret(pod := installed.unit[0], secret_name(pod, installed.name))
         return {key: _decoded(text) for key, text in secret["data"].items()} if secret else {}
 
@@ -133,13 +133,15 @@ class InPods:
         return secret if secret and is_ours and secret.get("data") else None
 
 
-def _applications(workload: Object) -> Iterator[Installed]:
+def _applications(workload: Object) -> Iterator[InstalledDatabase]:
     spec, is_stopped = pod_spec(workload), workload["spec"].get("replicas") == 0
     claims = {volume["name"]: volume.get("persistentVolumeClaim") or {} for volume in spec.get("volumes") or ()}
     for container in spec["containers"]:
         mounted = (claims.get(each["name"]) for each in container.get("volumeMounts") or () if not each.get("readOnly"))
         written = frozenset(claim["claimName"] for claim in mounted if claim and not claim.get("readOnly"))
-        yield Installed((workload["metadata"]["name"], ""), container["name"], container["image"], written, is_stopped)
+        yield InstalledDatabase(
+            (workload["metadata"]["name"], ""), container["name"], container["image"], written, is_stopped
+        )
 
 
 def _runs(row: PodRow, container: str) -> bool:

@@ -25,7 +25,7 @@ from core.workloads.docker.renames import own_containers
 from core.workloads.docker.replacing import Containers
 from core.workloads.passwords.declared import Declared, holding, holds
 from core.workloads.passwords.dialects import NOT_STARTED, Shell
-from core.workloads.passwords.runtime import Installed
+from core.workloads.passwords.runtime import InstalledDatabase
 from core.workloads.variable_expansion import expand_variables
 from core.workloads.variables import is_file
 
@@ -54,19 +54,21 @@ class OnHost:
     def loss(self, data: str, aspect: str, text: str) -> Loss:
         return Loss("volume", f"{self.name}{':' if is_file(data) else '/'}{data}:{aspect}", text)
 
-    async def installed(self) -> Sequence[Installed]:
+    async def installed(self) -> Sequence[InstalledDatabase]:
         async with self.context.engine() as engine:
             containers = await engine.containers(self.context.owner)
             return await asyncio.gather(*(self._installed(engine, container) for container in containers))
 
-    async def _installed(self, engine: Engine, container: Container) -> Installed:
+    async def _installed(self, engine: Engine, container: Container) -> InstalledDatabase:
         details = await engine.find_container(container.name) if container.volumes else None
         name, image = container.labels.get(labels.APPLICATION, ""), container.image
         is_stopped = container.state in ("created", "exited")
         claims = _written_volumes(details) if details else frozenset()
-        return Installed((self.name, name), name, details["Config"]["Image"] if details else image, claims, is_stopped)
+        return InstalledDatabase(
+            (self.name, name), name, details["Config"]["Image"] if details else image, claims, is_stopped
+        )
 
-    async def secrets(self, installed: Installed) -> Mapping[str, str]:
+    async def secrets(self, installed: InstalledDatabase) -> Mapping[str, str]:
         async with self.context.engine() as engine:
             details = await engine.find_container(container_name(installed.name))
             return await _values(engine, details, ()) if details else {}

@@ -14,7 +14,7 @@ from core.workloads.passwords.dialects import Shell
 
 
 @dataclass(frozen=True, slots=True)
-class Installed:
+class InstalledDatabase:
     """An application as a cluster or Docker host has it, with the `claims` that it may write to."""
 
     unit: Unit
@@ -36,9 +36,9 @@ class Runtime(Protocol):
         """A loss about a claim or a host path. Its name differs from that of the data's own loss."""
         ...
 
-    async def installed(self) -> Sequence[Installed]: ...
+    async def installed(self) -> Sequence[InstalledDatabase]: ...
 
-    async def secrets(self, installed: Installed) -> Mapping[str, str]:
+    async def secrets(self, installed: InstalledDatabase) -> Mapping[str, str]:
         """At least the secret variables of an application, whether it runs or not."""
         ...
 

@@ -21,7 +21,7 @@ from core.model.schema.scope import Protocol, Scope
 from core.workloads.drift import edited_fields
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ingress.guards import ingress_warnings, refuse_open_ingresses, require_logins
-from core.workloads.pods.ingress.manifests import REDIRECT, Serving, Target, ingresses
+from core.workloads.pods.ingress.manifests import REDIRECT, IngressTarget, Serving, ingresses
 from core.workloads.pods.ownership import apply_owned
 from core.workloads.pods.ports import allocated_ports
 from core.workloads.pods.rendering import Manifest, digest_of, service_name, with_digest
@@ -183,12 +183,12 @@ def _service_port(port: ApplicationPort, kind: str) -> Manifest:
     )
 
 
-def _target(pod: KubernetesPod, application: Application, row: ServiceRow | None, tenant: Tenant) -> Target:
+def _target(pod: KubernetesPod, application: Application, row: ServiceRow | None, tenant: Tenant) -> IngressTarget:
     """The application's Service, as it is or will be."""
     if row is None:
-        return Target(service_name(pod.name, application.name), {})
+        return IngressTarget(service_name(pod.name, application.name), {})
     numbers = allocated_ports([row], tenant).items()
-    return Target(
+    return IngressTarget(
         row.metadata.name, {key.container_port: port for key, port in numbers if key.protocol is Protocol.TCP}
     )
 

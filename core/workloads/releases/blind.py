@@ -17,7 +17,7 @@ from core.support.redact.known import NO_SECRETS
 from core.workloads.object_reference import ObjectRef
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.releases.charts import Charts
-from core.workloads.releases.installed import Installed, release_ref
+from core.workloads.releases.installed import InstalledRelease, release_ref
 from core.workloads.releases.rendering import Request, capability_flags, render
 from core.workloads.releases.values import Table, blind_values
 
@@ -33,8 +33,8 @@ def blind_note(name: ObjectRef) -> str:
 
 
 async def as_declared(
-    context: WorkloadContext, charts: Charts, installed: Installed, live: Objects
-) -> tuple[Installed, Objects]:
+    context: WorkloadContext, charts: Charts, installed: InstalledRelease, live: Objects
+) -> tuple[InstalledRelease, Objects]:
     """A release and its live objects, limited to the objects that the chart renders without secrets and `lookup`."""
     values, rendered = await _deployed(context, charts, installed.name) or ({}, _names_only(installed.objects))
     by_key = {name.key: manifest for name, manifest in rendered.items()}

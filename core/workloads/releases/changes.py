@@ -19,7 +19,7 @@ from core.support.redact.objects import hide_secrets
 from core.workloads.manifests.objects import without_schemas
 from core.workloads.object_reference import ObjectRef
 from core.workloads.releases.hooks import HelmAction, outlasts_run, replacing, running
-from core.workloads.releases.installed import Installed, policy_of
+from core.workloads.releases.installed import InstalledRelease, policy_of
 from core.workloads.releases.losses import REPLACED_HOOK
 from core.workloads.releases.passwords import Password, leaving_password, source_of, values_in
 from core.workloads.releases.rendering import Rendered, Request
@@ -37,7 +37,7 @@ class Upgrade:
     chart: str
     secret: set[Path]
     rendered: Rendered
-    installed: Installed | None
+    installed: InstalledRelease | None
     live: dict[ObjectRef, Object]
 
     @property
@@ -146,7 +146,7 @@ class Upgrade:
         return value_secrets(*releases, also=referenced)
 
 
-def action_of(installed: Installed | None) -> HelmAction:
+def action_of(installed: InstalledRelease | None) -> HelmAction:
     """The Helm action to run: "upgrade" if the release was ever deployed, else "install"."""
     return "upgrade" if installed and installed.was_deployed else "install"
 

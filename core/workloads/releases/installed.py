@@ -70,7 +70,7 @@ class Revision:
 
 
 @dataclass(frozen=True, slots=True)
-class Installed:
+class InstalledRelease:
     """An installed release: its newest revision, the `current` one from which Helm would upgrade, and its objects.
 
     A release that was never deployed (`was_deployed`) is installed again, because an upgrade would skip the hooks of
@@ -117,7 +117,7 @@ class Installed:
         )
 
 
-async def find_installed(cluster: Cluster, name: ObjectRef) -> Installed | None:
+async def find_installed(cluster: Cluster, name: ObjectRef) -> InstalledRelease | None:
     """A release, None if there is none or only the history of one that was uninstalled."""
     revisions = await find_revisions(cluster, name)
     if not revisions or revisions[0].status == "uninstalled":
@@ -125,7 +125,7 @@ async def find_installed(cluster: Cluster, name: ObjectRef) -> Installed | None:
     # Source: helm/helm, pkg/action/upgrade.go, `prepareUpgrade`.
     base = next((revision for revision in revisions if revision.status == "deployed"), revisions[0])
     was_deployed = any(revision.status in ("deployed", "superseded") for revision in revisions)
-    return Installed(name, revisions[0], *await read_revision(cluster, name, base), was_deployed)
+    return InstalledRelease(name, revisions[0], *await read_revision(cluster, name, base), was_deployed)
 
 
 async def read_revision(

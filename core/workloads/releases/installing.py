@@ -30,7 +30,7 @@ from core.workloads.releases.charts import Charts
 from core.workloads.releases.hooks import running
 from core.workloads.releases.installed import (
     DESCRIPTION,
-    Installed,
+    InstalledRelease,
     find_installed,
     release_ref,
 )
@@ -169,7 +169,7 @@ class Installation:
         again = f"correct the chart or its values; `gondolier deploy {environment}` goes on from here"
         return "; ".join(filter(None, (log_hint(self._context, upgrade.hooks, trouble), again)))
 
-    async def _observe(self) -> tuple[Installed | None, dict[ObjectRef, Object]]:
+    async def _observe(self) -> tuple[InstalledRelease | None, dict[ObjectRef, Object]]:
         if not self._context.exists():
             return None, {}
         cluster = await self._context.cluster()
@@ -179,7 +179,7 @@ class Installation:
         refuse_foreign_revision(self._context, self._name, installed.newest)
         return installed, await find_live(cluster, installed.objects)
 
-    def _is_current(self, installed: Installed) -> bool:
+    def _is_current(self, installed: InstalledRelease) -> bool:
         return installed.newest.status == "deployed" and installed.current.info.description == self._description
 
     @cached_property
@@ -192,7 +192,7 @@ class Installation:
         declaration = msgspec.json.encode([self._charts.identity(self._release), self._values], order="sorted")
         return f"{DESCRIPTION} ({hashlib.sha256(declaration).hexdigest()[:16]})"
 
-    async def _plan(self, installed: Installed | None, live: dict[ObjectRef, Object]) -> Upgrade:
+    async def _plan(self, installed: InstalledRelease | None, live: dict[ObjectRef, Object]) -> Upgrade:
         documents = self._context.sources.previous_documents((self._name.name,))
         former = (release for document in documents for release in document.releases())
         same = [release for release in former if release.release_name == self._name.name] if installed else []
@@ -210,7 +210,7 @@ class Installation:
         live = live | (await find_live(await self._context.cluster(), others) if self._context.exists() else {})
         return Upgrade(request, await request.chart_title(), secret, rendered, installed, live)
 
-    async def _render(self, request: Request, installed: Installed | None) -> Rendered:
+    async def _render(self, request: Request, installed: InstalledRelease | None) -> Rendered:
         if not self._context.exists():
             clusters = self._context.declaration.clusters()
             [version] = (cluster.version for cluster in clusters if cluster.name == self._context.name)

@@ -11,7 +11,7 @@ from core.engine.step import Step, component_step
 from core.model.phases import Phase
 from core.model.schema.release import HelmRelease
 from core.support.errors import Trouble
-from core.workloads.manifests.readiness import Readiness
+from core.workloads.manifests.readiness import ManifestReadiness
 from core.workloads.object_reference import ObjectRef
 from core.workloads.pods.admission import awaiting_webhooks
 from core.workloads.pods.context import WorkloadContext
@@ -49,7 +49,7 @@ def _release_steps(context: WorkloadContext, installation: Installation, release
         installed = await find_installed(await context.cluster(), reference)
         return installed.objects if installed else None
 
-    readiness = Readiness(context, str(reference), release.timeout, objects)
+    readiness = ManifestReadiness(context, str(reference), release.timeout, objects)
     title, deadline = f"Helm release {release.release_name}", deadline_for(helm_seconds(release))
     install = component_step(name, Phase.RELEASE, title, installation.probe, installation.apply)
     ready = component_step(name, Phase.RELEASE_READY, f"{name} is ready", readiness.probe, readiness.apply)

@@ -16,7 +16,7 @@ from core.workloads.releases.helm import helm_lock
 from core.workloads.releases.installed import (
     OWNER,
     REVISION,
-    Installed,
+    InstalledRelease,
     Revision,
     find_installed,
     find_revisions,
@@ -64,7 +64,7 @@ async def run_upgrade(
     report(f"{name} {'upgraded' if action == 'upgrade' else 'installed'}: {upgrade.chart}, revision {number}")
 
 
-def _basis(installed: Installed | None) -> int | None:
+def _basis(installed: InstalledRelease | None) -> int | None:
     """The revision from which Helm upgrades; None if it installs."""
     return installed.current.version if installed and installed.was_deployed else None
 
@@ -79,7 +79,7 @@ async def _next_revision(context: WorkloadContext, cluster: Cluster, name: Objec
     return revisions[0].number + 1 if revisions else 1
 
 
-async def _force_flags(installed: Installed | None) -> list[str]:
+async def _force_flags(installed: InstalledRelease | None) -> list[str]:
     """As with raw objects, the document wins over changes by hand. Helm 4 refuses the flag for Helm 3's releases."""
     is_applied = installed is None or not installed.was_deployed or installed.current.apply_method == "ssa"
     return [FORCE_CONFLICTS] if is_applied and await can_force_conflicts() else []

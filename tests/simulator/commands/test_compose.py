@@ -12,10 +12,10 @@ import pytest
 import yaml
 from click.testing import CliRunner, Result
 
-from core.api.home.proposals import Inquiry, ProposalRequest
-from core.backend.proposals.compose import Composition
-from core.backend.proposals.compose_files import project_of
-from core.backend.proposals.interview import Interview
+from core.api.home.init import InitRequest, Inquiry
+from core.backend.init.compose import Composition
+from core.backend.init.compose_files import project_of
+from core.backend.init.interview import Interview
 from core.cli.main import main
 from tests.simulator.home import Home, home_at
 from tests.unit.compose.converting import require_compose, write
@@ -168,7 +168,7 @@ async def test_or_is_asked_about(answer: str, is_job: bool) -> None:
 
     spec = {"command": ["python", "run.py"], "image": "shop", "deploy": {"restart_policy": {"condition": "on-failure"}}}
     project = project_of(json.dumps({"services": {"loader": spec}}), Path.cwd())
-    composition = Composition(Interview(ProposalRequest("shop"), lambda _: None, ask), project, ())
+    composition = Composition(Interview(InitRequest("shop"), lambda _: None, ask), project, ())
     conversion, _ = await composition.convert("shop", "")
     assert ("jobs" in conversion.applications[0]) == is_job
 

@@ -214,7 +214,7 @@ async def test_behind_nat_the_cluster_gets_the_machines_own_address(machine: Mac
 
 
 async def test_machines_on_the_internet_get_wireguard(site: InventoryLab, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("core.backend.proposals.encryption.is_private", lambda address: False)
+    monkeypatch.setattr("core.backend.init.encryption.is_private", lambda address: False)
     first, second = await site.machines("kube-1", "kube-2")
     assert "WireGuard encrypts" in (await init(f"{at(first)} {at(second)}")).stderr
     assert yaml.safe_load(FILE.read_text())["components"][0]["wireguard"] is True

@@ -7,7 +7,7 @@ from typing import Any
 
 from core.environment.docker_hosts.engine import liveness_state
 from core.machines.agent import PACKAGE, agent_state
-from core.simulator.docker.records import Container
+from core.simulator.docker.records import DockerContainer
 from tests.simulator.docker.box import Box, box
 
 __all__ = ["box"]
@@ -15,7 +15,7 @@ __all__ = ["box"]
 READY = {"kind": "tcp", "port": 80}
 
 
-async def deployed(box: Box, *probes: dict[str, Any]) -> list[Container]:
+async def deployed(box: Box, *probes: dict[str, Any]) -> list[DockerContainer]:
     """A container for each kind of liveness probe, and the service that runs the probes."""
     applications = [
         {"name": f"{probe['kind']}-site", "image": "nginx:1.29", "probe": READY, "liveness": probe | {"period": 1}}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from core.simulator.etcd.bootstrap import Configuration, EtcdClusters, Identity, StartFailed, find_member
+from core.simulator.etcd.bootstrap import BootstrapFailed, Configuration, EtcdClusters, Identity, find_member
 from core.simulator.etcd.cluster import EtcdCluster
 from core.simulator.etcd.member import Member
 from tests.simulator.etcd.lab import World
@@ -64,14 +64,14 @@ def test_a_removed_members_data_is_rejected() -> None:
 def test_data_of_a_former_cluster_is_refused() -> None:
     world = World()
     world.bootstrapped("a")
-    with pytest.raises(StartFailed, match="cluster ID mismatch"):
+    with pytest.raises(BootstrapFailed, match="cluster ID mismatch"):
         find(world, configuration_of(world, "a"), Identity(1, 2))
 
 
 def test_a_member_without_data_cannot_bootstrap_while_others_run() -> None:
     world = World()
     world.bootstrapped("a", "b", "c")
-    with pytest.raises(StartFailed, match="has already been bootstrapped"):
+    with pytest.raises(BootstrapFailed, match="has already been bootstrapped"):
         find(world, configuration_of(world, "a"), kept=True)
 
 
@@ -89,10 +89,10 @@ def test_a_joining_member_needs_the_exact_member_list() -> None:
     world = World()
     etcd_cluster = world.bootstrapped("a", "b", "c")
     contacted = next(iter(etcd_cluster.members.values()))
-    with pytest.raises(StartFailed, match="member count is unequal"):
+    with pytest.raises(BootstrapFailed, match="member count is unequal"):
         find(world, configuration_of(world, "d", "abcd", existing=True))
     learner = etcd_cluster.add(contacted, [world.peer("d")], learner=True)
-    with pytest.raises(StartFailed, match="no match found for existing member"):
+    with pytest.raises(BootstrapFailed, match="no match found for existing member"):
         find(world, configuration_of(world, "e", "abce", existing=True))
     assert find(world, configuration_of(world, "d", "abcd", existing=True)) == (etcd_cluster, learner)
 
@@ -101,11 +101,11 @@ def test_a_joining_member_must_reach_another_one() -> None:
     world = World()
     for name in "abc":
         world.machine(name)
-    with pytest.raises(StartFailed, match="could not retrieve cluster information"):
+    with pytest.raises(BootstrapFailed, match="could not retrieve cluster information"):
         find(world, configuration_of(world, "d", "abcd", existing=True))
 
 
 def test_a_members_own_name_must_be_in_the_roster() -> None:
     world = World()
-    with pytest.raises(StartFailed, match="couldn't find local name 'd'"):
+    with pytest.raises(BootstrapFailed, match="couldn't find local name 'd'"):
         find(world, configuration_of(world, "d"))

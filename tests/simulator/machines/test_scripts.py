@@ -19,7 +19,7 @@ from core.cluster.wireguard import mesh
 from core.environment.access.cleanup import _REMOVE_BACKUPS
 from core.environment.access.cleanup import _SCRIPT as RETIRE
 from core.environment.docker_hosts import engine as docker_host
-from core.environment.visits import firewall, pod_network
+from core.environment.http_checks import firewall, pod_network
 from core.machines import host_paths, kernel, vitals
 from core.machines.images import cri
 from core.machines.scripts import script

@@ -20,7 +20,7 @@ from core.machines.ssh.connection import Connection
 from core.machines.ssh.connections import Connections
 from core.simulator.machine.machine import Machine
 from core.simulator.network.calico import delete_node, register
-from core.simulator.network.store import Access, AddressesExhausted, Store
+from core.simulator.network.store import Access, AddressesExhausted, NetworkStore
 from tests.simulator.conftest import Maker
 from tests.simulator.etcd.machines import prepare, prepare_calico, prepare_flannel
 from tests.unit.cluster.blueprints import blueprint
@@ -106,9 +106,9 @@ async def test_flannel_waits_for_its_configuration(voter: Connection, make: Make
     assert machine.files.text("/run/flannel/subnet.env") == text
 
 
-def _store(machine: Machine) -> Store:
+def _store(machine: Machine) -> NetworkStore:
     access = Access(endpoints(machine), f"{_FOLDER}/etcd-ca.crt", f"{_FOLDER}/etcd-client.crt", "")
-    return Store.open(machine.world, machine, access)
+    return NetworkStore.open(machine.world, machine, access)
 
 
 def _ctl(machine: Machine) -> str:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from core.api.live.writing import ObjectChange, Preview, Undoable
+from core.api.live.writing import ObjectChange, Undoable, WritePreview
 from core.api.objects import ClusterRef, Target
 from core.api.operations import Finished, JournalEntry
 from core.kube.tables.kinds import DEPLOYMENT
@@ -29,7 +29,7 @@ pytestmark = pytest.mark.usefixtures("live_objects")
 WEB = Target(ClusterRef("lab", "alpha"), DEPLOYMENT, "web", "default")
 SCALED = Undoable("1", NOON, "scale", "lab", "alpha", str(WEB), 7, is_own=True)
 ENTRY = JournalEntry(7, NOON, NOON, "ada", "scale", "lab", "alpha", str(WEB), "succeeded", "", "", "")
-BACK = Preview((ObjectChange(WEB, "change", "spec:\n  replicas: 3\n", "spec:\n  replicas: 2\n", ("a loss",)),))
+BACK = WritePreview((ObjectChange(WEB, "change", "spec:\n  replicas: 3\n", "spec:\n  replicas: 2\n", ("a loss",)),))
 SETTINGS = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: settings\n"
 
 
@@ -144,7 +144,7 @@ async def test_nothing_typed_for_a_new_object_is_lost(
 
 async def test_a_warning_about_many_objects_stands_once(console: Open, fake: FakeBackend) -> None:
     changes = tuple(replace(BACK.changes[0], target=replace(WEB, name=name)) for name in ("web", "shop"))
-    fake.undo.kept, fake.undo.shown = [SCALED], Preview(changes)
+    fake.undo.kept, fake.undo.shown = [SCALED], WritePreview(changes)
     async with console() as driven:
         await driven.press("ctrl+u")
         shown = await page(driven, text="Deployment default/web, Deployment default/shop: a loss")

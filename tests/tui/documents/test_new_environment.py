@@ -7,7 +7,7 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from core.api.home.proposals import Finding, Inquiry, ProposalRequest
+from core.api.home.init import InitFinding, InitRequest, Inquiry
 from core.support.errors import Refusal
 from tests.tui.conftest import Open
 from tests.tui.driving import Driven, text_of
@@ -26,11 +26,11 @@ async def answer(driven: Driven, text: str, *keys: str) -> None:
 
 
 async def test_the_answers_lead_to_the_form(console: Open, fake: FakeBackend) -> None:
-    fake.proposals.script = [
-        Finding("a", "host key [b]SHA256:x is new", "warning"),
+    fake.init.script = [
+        InitFinding("a", "host key [b]SHA256:x is new", "warning"),
         Inquiry("Trust it?", (), "flag"),
         Inquiry("Network", ("Which one?",), "choice", choices=("one", "two")),
-        Finding("layout", "2 machines"),
+        InitFinding("layout", "2 machines"),
     ]
     async with console() as driven:
         await run_command(driven, "init a b")
@@ -42,12 +42,12 @@ async def test_the_answers_lead_to_the_form(console: Open, fake: FakeBackend) ->
         await driven.until(lambda: isinstance(driven.app.screen, DocumentScreen))
         await driven.press("S")
         await driven.until(lambda: "# proposed" in str(fake.documents.called("save")))
-    assert fake.proposals.requests == [ProposalRequest("site", ("a", "b"))]
-    assert fake.proposals.answers == ["no", "two"], "Enter alone consents to nothing"
+    assert fake.init.requests == [InitRequest("site", ("a", "b"))]
+    assert fake.init.answers == ["no", "two"], "Enter alone consents to nothing"
 
 
 async def test_an_error_or_escape_leads_back_to_what_was_typed(console: Open, fake: FakeBackend) -> None:
-    fake.proposals.script = [Inquiry("Servers", ("How many?",), default="1"), Refusal("the quota is used up")]
+    fake.init.script = [Inquiry("Servers", ("How many?",), default="1"), Refusal("the quota is used up")]
     async with console() as driven:
         await run_command(driven, "new")
         await answer(driven, "changes nothing", "down", "down", "c", "down", "down", "space", "enter")
@@ -56,7 +56,7 @@ async def test_an_error_or_escape_leads_back_to_what_was_typed(console: Open, fa
         await answer(driven, "How many?", "enter")
         await answer(driven, "the quota is used up", "escape")
         await wait_for_main_screen(driven)
-    assert fake.proposals.requests == [ProposalRequest("lab", cloud="c", docker=True)] * 2
+    assert fake.init.requests == [InitRequest("lab", cloud="c", docker=True)] * 2
 
 
 async def test_a_file_lists_the_machines(
@@ -69,17 +69,17 @@ async def test_a_file_lists_the_machines(
         await answer(driven, "changes nothing", "down", "down", "down", "a", "enter")
         await answer(driven, "cannot be read", "down", "down", "down", "end", "b", "enter")
         await driven.until(lambda: isinstance(driven.app.screen, DocumentScreen))
-    assert fake.proposals.requests == [ProposalRequest("lab", listing='["web"]')]
+    assert fake.init.requests == [InitRequest("lab", listing='["web"]')]
 
 
 async def test_a_compose_file_alone_is_proposed_with_its_findings(console: Open, fake: FakeBackend) -> None:
-    fake.proposals.script = [Finding("web", "left out: `devices`", "warning")]
+    fake.init.script = [InitFinding("web", "left out: `devices`", "warning")]
     async with console() as driven:
         await run_command(driven, "new")
         await answer(driven, "changes nothing", *["down"] * 5, "c", "enter")
         await answer(driven, "warning: left out: `devices`", "enter")
         await driven.until(lambda: isinstance(driven.app.screen, DocumentScreen))
-    assert fake.proposals.requests == [ProposalRequest("lab", compose=("c",))]
+    assert fake.init.requests == [InitRequest("lab", compose=("c",))]
 
 
 async def test_the_form_keeps_a_converted_document(
@@ -87,7 +87,7 @@ async def test_the_form_keeps_a_converted_document(
 ) -> None:
     web = {"environment": {"PASSWORD": "c0rrect-h0rse"}, "ports": [port(80, "8080")], "depends_on": needs("migrate")}
     text = converted({"web": web, "migrate": {"entrypoint": ["sh", "-c", "a\nb"]}}).text
-    monkeypatch.setattr(fake.proposals, "propose", AsyncMock(return_value=text))
+    monkeypatch.setattr(fake.init, "propose", AsyncMock(return_value=text))
     async with console() as driven:
         await run_command(driven, "init a")
         await answer(driven, "changes nothing", "enter")
@@ -99,7 +99,7 @@ async def test_the_form_keeps_a_converted_document(
 async def test_the_form_gets_more_machines(console: Open, fake: FakeBackend) -> None:
     machine = "{address: one, agent: true, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAAQ==}"
     text = f"environment: lab  # ours\nprovider: {{kind: inventory, machines: [{machine}]}}\n"
-    fake.proposals.script = [Finding("b", "it becomes a control plane")]
+    fake.init.script = [InitFinding("b", "it becomes a control plane")]
     async with console() as driven:
         await wait_for_main_screen(driven)
         await driven.app.push_screen(form := DocumentScreen(driven.app.shared, "lab", text, None))
@@ -107,4 +107,4 @@ async def test_the_form_gets_more_machines(console: Open, fake: FakeBackend) -> 
         await answer(driven, "Name more machines", "b", "down", "down", "space", "enter")
         await answer(driven, "it becomes a control plane", "enter")
         await driven.until(lambda: form.text == f"{text}# added\n")
-    assert fake.proposals.requests == [ProposalRequest("lab", ("b",), document=text, role="control-plane")]
+    assert fake.init.requests == [InitRequest("lab", ("b",), document=text, role="control-plane")]

@@ -25,8 +25,8 @@ from tests.tui.fakes.debugging import FakeDebugging, FakeIncidents
 from tests.tui.fakes.diagnosis import FakeDiagnosis
 from tests.tui.fakes.documents import FakeDocuments
 from tests.tui.fakes.environments import FakeEnvironments
+from tests.tui.fakes.init import FakeProposals
 from tests.tui.fakes.live import FakeGuards, FakeJournal, FakeLive, FakeTerminal
-from tests.tui.fakes.proposals import FakeProposals
 from tests.tui.fakes.releases import FakeReleases
 from tests.tui.fakes.runs import FakeRuns
 from tests.tui.fakes.team import FakeTeam
@@ -47,7 +47,7 @@ class FakeBackend:
     live: FakeLive = field(default_factory=FakeLive)
     contexts: FakeContexts = field(default_factory=FakeContexts)
     documents: FakeDocuments = field(default_factory=FakeDocuments)
-    proposals: FakeProposals = field(default_factory=FakeProposals)
+    init: FakeProposals = field(default_factory=FakeProposals)
     runs: FakeRuns = field(default_factory=FakeRuns)
     search: FakeSearch = field(default_factory=FakeSearch)
     comparison: FakeComparison = field(default_factory=FakeComparison)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field, replace
 
-from core.api.live.writing import Manifests, Preview, Undoable
+from core.api.live.writing import Manifests, Undoable, WritePreview
 from core.api.operations import Finished, Unconfirmed
 from core.support.errors import NotFound
 
@@ -15,13 +15,13 @@ class FakeUndo:
     """Implements `UndoApi`; a guardrail asks for `to_type` if there is one."""
 
     kept: list[Undoable] = field(default_factory=list)
-    shown: Preview = field(default_factory=lambda: Preview(()))
+    shown: WritePreview = field(default_factory=lambda: WritePreview(()))
     to_type: str = ""
 
     async def find(self) -> Sequence[Undoable]:
         return self.kept
 
-    async def preview(self, id: str) -> Preview:
+    async def preview(self, id: str) -> WritePreview:
         self._position(id)
         return self.shown
 
@@ -42,10 +42,10 @@ class FakeUndo:
 class FakeApply:
     """Implements `ApplyApi`."""
 
-    shown: Preview = field(default_factory=lambda: Preview(()))
+    shown: WritePreview = field(default_factory=lambda: WritePreview(()))
     applied: list[Manifests] = field(default_factory=list)
 
-    async def preview(self, manifests: Manifests) -> Preview:
+    async def preview(self, manifests: Manifests) -> WritePreview:
         return self.shown
 
     async def perform(self, manifests: Manifests, state: str, confirmed: Collection[str] = ()) -> Finished:

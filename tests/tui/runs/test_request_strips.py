@@ -4,17 +4,17 @@ from __future__ import annotations
 
 import pytest
 
-from core.api.home.events import Cost
+from core.api.home.events import Downtime
 from core.progress.request_strips import RequestStrips
 
 _LETTERS = {"served": ".", "mixed": "m", "failed": "x"}
 
 
 def drawn(width: int, *totals: tuple[int, int]) -> str:
-    strips, costs = RequestStrips(), [Cost("web", "web", *total) for total in totals]
-    for cost in costs:
+    strips, downtimes = RequestStrips(), [Downtime("web", "web", *total) for total in totals]
+    for cost in downtimes:
         strips.add([cost])
-    return "".join(_LETTERS[stretch] for stretch in strips.strip(costs[-1], width))
+    return "".join(_LETTERS[stretch] for stretch in strips.strip(downtimes[-1], width))
 
 
 @pytest.mark.parametrize(
@@ -34,5 +34,5 @@ def test_the_cells_follow_the_requests(width: int, totals: list[tuple[int, int]]
 
 
 def test_figures_without_a_course_are_one_stretch_unless_a_request_has_failed() -> None:
-    assert RequestStrips().strip(Cost("4 ports", "", 80, 0), 3) == ["served"] * 3
-    assert RequestStrips().strip(Cost("db", "db", 80, 1), 3) == []
+    assert RequestStrips().strip(Downtime("4 ports", "", 80, 0), 3) == ["served"] * 3
+    assert RequestStrips().strip(Downtime("db", "db", 80, 1), 3) == []

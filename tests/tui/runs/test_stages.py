@@ -8,8 +8,8 @@ import pytest
 
 from core.api.home.runs import RunRecord, StepRecord
 from core.api.status import EndpointStatus, ReportLine
-from core.engine.cost import Cost
-from core.engine.events import ApplyStarted, CostsMeasured, RunPaused, StageStarted, StepRetried, StepStarted
+from core.engine.downtime import Downtime
+from core.engine.events import ApplyStarted, DowntimeMeasured, RunPaused, StageStarted, StepRetried, StepStarted
 from core.model.phases import Phase
 from core.progress.run_view import RunView
 from core.progress.stages import OTHER, STAGES
@@ -52,19 +52,19 @@ def summary(run: RunView, around: Surroundings = LATEST, now: float = NOON) -> l
 
 
 def test_the_costs_are_shown_while_a_run_waits_and_from_its_record() -> None:
-    costs = (Cost("web", "web", 214, 0), Cost("db", "db", 43, 9, 9.0, during="kube-2 drained"))
+    downtimes = (Downtime("web", "web", 214, 0), Downtime("db", "db", 43, 9, 9.0, during="kube-2 drained"))
     shown = [
         "Visitors",
         "▲ db: away 9 s, while kube-2 drained (9 of 43 requests failed)",
         "● web: 0 of 214 requests failed",
     ]
     run = RunView(RUN)
-    run.apply([CostsMeasured(time=NOON, costs=costs, awaited=("db",))])
+    run.apply([DowntimeMeasured(time=NOON, downtimes=downtimes, awaited=("db",))])
     rows = summary(run)
     assert [set(rows.pop(number)) for number in (4, 2)] == [{"■"}, {"▲"}]
     assert rows == [*shown, "Waiting for", "an answer from db"]
     ended = replace(RUN, state="succeeded", ended=NOON)
-    assert summary(RunView.recorded(ended, RunRecord(7, "", (), (), costs)))[:3] == shown
+    assert summary(RunView.recorded(ended, RunRecord(7, "", (), (), downtimes)))[:3] == shown
 
 
 def test_a_phase_of_several_components_is_in_the_stage_of_each() -> None:

@@ -10,7 +10,7 @@ from dataclasses import asdict, dataclass, field
 
 from core.agent.alerts.alerts import Alerts
 from core.agent.alerts.cluster import MANAGED_BY, MANAGER, Cluster
-from core.agent.alerts.settings import CONFIG_MAP, Settings, Targets
+from core.agent.alerts.settings import CONFIG_MAP, AlertSettings, Targets
 from core.agent.certificates import election
 from core.agent.certificates.settings import LEASE
 from core.agent.common import kubernetes as api
@@ -100,7 +100,7 @@ class Plane:
 
     def restart(self) -> None:
         world, planes = self.world, {name: name for name in self.world.planes}
-        settings = Settings("site", "alpha", self.name, "https://hook.test", None, "https://beat.test", planes)
+        settings = AlertSettings("site", "alpha", self.name, "https://hook.test", None, "https://beat.test", planes)
         servers = api.AnyApi([_Server(world, name) for name in {self.name: "", **planes}])
         self.election = election.Election(election.Lease(servers, self.name))
         site = Cluster(settings, self, self.election, lambda address: _Server(world, address), "account")

@@ -13,10 +13,10 @@ from typing import Any
 
 import pytest
 
-from core.agent.backups.machine import ThisMachine
+from core.agent.backups.machine import BackupMachine
 from core.agent.backups.parts import backup_at, backup_times
 from core.agent.backups.restic import Restic
-from core.agent.backups.settings import FOLDER, Repository, Settings
+from core.agent.backups.settings import FOLDER, BackupSettings, Repository
 from core.agent.backups.sources import Found, Source
 
 needs_restic = pytest.mark.skipif(
@@ -24,10 +24,10 @@ needs_restic = pytest.mark.skipif(
 )
 
 PASSWORD = "the-repositorys-password"
-SETTINGS = Settings("lab", "lab-id", "box", "box-1", "docker-host", Repository("", PASSWORD), "0 3 * * *", 14, 60)
+SETTINGS = BackupSettings("lab", "lab-id", "box", "box-1", "docker-host", Repository("", PASSWORD), "0 3 * * *", 14, 60)
 
 
-class Host(ThisMachine):
+class Host(BackupMachine):
     """Its volumes are the directories in `root/volumes`. Whatever this computer's disk has free, they have room."""
 
     def __init__(self, root: Path, repository: Repository | None = None, **changes: Any) -> None:

@@ -20,8 +20,8 @@ from core.agent.certificates import renewal as agent
 from core.agent.certificates.lego import TIMEOUT, Lego
 from core.agent.certificates.machine import LocalMachine, Responder
 from core.agent.certificates.records import Record, Records, certificate_name, secret_value
-from core.agent.certificates.schedule import DAY, HOUR, RATE_LIMITED, Status, statuses_in
-from core.agent.certificates.settings import CHALLENGES, CONFIG_MAP, ENDPOINTS, LEASE, RECORDS, SECRETS, Settings
+from core.agent.certificates.schedule import DAY, HOUR, RATE_LIMITED, CertificateStatus, statuses_in
+from core.agent.certificates.settings import CHALLENGES, CONFIG_MAP, ENDPOINTS, LEASE, RECORDS, SECRETS, AcmeSettings
 from core.agent.common import kubernetes as api
 from core.agent.common.records import JSON
 from core.cluster.health.host_certificates import Finding, Gateways, hosts_condition, judge
@@ -59,13 +59,13 @@ class World(api.Api):
             live["metadata"]["resourceVersion"] = str(version + 1)
         return copy.deepcopy(self.objects.get(path))
 
-    def start(self, node: str = "kube-1", machine: Machine | None = None) -> agent.Agent:
-        settings = Settings(node, f"address of {node}", "", "", DIRECTORY, "ops@example.test", "account")
-        return agent.Agent(
+    def start(self, node: str = "kube-1", machine: Machine | None = None) -> agent.Renewal:
+        settings = AcmeSettings(node, f"address of {node}", "", "", DIRECTORY, "ops@example.test", "account")
+        return agent.Renewal(
             replace(settings, dns_provider=self.dns_provider), self, machine or Machine(self), lambda text: None
         )
 
-    def run(self, *agents: agent.Agent, seconds: float = 60, step: float = 10) -> None:
+    def run(self, *agents: agent.Renewal, seconds: float = 60, step: float = 10) -> None:
         for _ in range(int(seconds / step)):
             self.now += step
             for running in agents:
@@ -249,7 +249,7 @@ def test_a_spoiled_secret_is_mended(world: World) -> None:
 
 def test_a_damaged_file_on_a_control_plane_counts_as_empty(tmp_path: Path) -> None:
     (file := tmp_path / "records.json").write_bytes(b'{"account": {\0\0')
-    settings = Settings("kube-1", "", "", "", DIRECTORY, "ops@example.test", "account")
+    settings = AcmeSettings("kube-1", "", "", "", DIRECTORY, "ops@example.test", "account")
     assert LocalMachine(Lego(settings, tmp_path, tmp_path), file).load() == {}
 
 
@@ -294,7 +294,7 @@ def test_a_certificate_of_the_user_stays_until_its_secret_is_deleted(world: Worl
     ],
 )
 def test_the_condition(day: int, error: str, reason: str) -> None:
-    status = Status("account", "Failed" if error else "Issued", 0, 90 * DAY, error=error)
+    status = CertificateStatus("account", "Failed" if error else "Issued", 0, 90 * DAY, error=error)
     findings = {HOST: judge(HOST, status, Gateways([GATEWAY]), day * DAY)}
     condition = hosts_condition(findings, "site", is_running=True)
     assert (condition.reason, condition.status) == (reason, str(reason == "Valid"))

@@ -12,7 +12,7 @@ import pytest
 from core.agent.alerts.settings import CONFIG_MAP, RUN_MARK, SERVER_MARK
 from core.agent.certificates import election
 from core.agent.certificates import settings as acme
-from core.agent.certificates.schedule import DAY, Status
+from core.agent.certificates.schedule import DAY, CertificateStatus
 from core.agent.common.probe import Answer
 from tests.unit.agent.alerting import DEPLOYMENTS, GATEWAYS, World, deployment
 
@@ -112,7 +112,7 @@ def test_a_full_disk_is_told_although_nothing_can_be_written_and_hides_no_outage
 
 def test_a_failed_renewal_is_told_but_not_a_failed_check_of_a_young_certificate(world: World) -> None:
     world.start()
-    status = Status("account", "Failed", world.now, world.now + 90 * DAY, error="the authority is away")
+    status = CertificateStatus("account", "Failed", world.now, world.now + 90 * DAY, error="the authority is away")
     data = {"hosts": '["shop.test"]', "status": json.dumps({"shop.test": asdict(status)})}
     world.objects[acme.CONFIG_MAP] = {"data": data}
     assert world.run(300) == []

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from core.agent.backups.settings import ANNOTATION
-from core.agent.backups.status import Status, encode_status
+from core.agent.backups.status import BackupStatus, encode_status
 from core.agent.certificates import election
 from core.agent.common.probe import Answer
 from core.agent.rehearsals.result import Rehearsal
@@ -33,7 +33,7 @@ def world(monkeypatch: pytest.MonkeyPatch) -> World:
 
 
 def annotate(world: World, **fields: Any) -> None:
-    status = replace(Status(saved=world.now, due=world.now + DAY), **fields)
+    status = replace(BackupStatus(saved=world.now, due=world.now + DAY), **fields)
     world.lists[NODES][0]["metadata"]["annotations"] = {ANNOTATION: encode_status(status)}
 
 

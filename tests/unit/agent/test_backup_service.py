@@ -11,9 +11,9 @@ import pytest
 
 from core.agent.backups.parts import Part, SavedVolume
 from core.agent.backups.restic import LOCKED, ResticError
-from core.agent.backups.service import Outcome, Postponed, Service
+from core.agent.backups.service import BackupService, Outcome, Postponed
 from core.agent.backups.settings import REQUEST, RUN_MARK, STATUS
-from core.agent.backups.status import Status, backup_problem, decode_status
+from core.agent.backups.status import BackupStatus, backup_problem, decode_status
 from core.agent.rehearsals.result import Rehearsal
 from tests.unit.agent.saving import SETTINGS
 
@@ -35,9 +35,9 @@ class Fake:
     marked: float = 0
     annotation: str = ""
 
-    def run(self, seconds: float, **changes: Any) -> Status:
+    def run(self, seconds: float, **changes: Any) -> BackupStatus:
         """Start the service, and let it work for so long."""
-        service, end = Service(replace(SETTINGS, **changes), self), self.time + seconds
+        service, end = BackupService(replace(SETTINGS, **changes), self), self.time + seconds
         while self.time < end:
             service.tick()
             self.time += 10
@@ -200,7 +200,7 @@ def test_a_rehearsal_follows_the_backup_of_the_same_time(machine: Fake) -> None:
 
 
 def test_the_annotation_comes_back_after_a_restore_of_etcd_and_needs_no_api_for_a_backup() -> None:
-    service = Service(SETTINGS, machine := Fake(errors={"publish": OSError("no answer")}))
+    service = BackupService(SETTINGS, machine := Fake(errors={"publish": OSError("no answer")}))
     for machine.time in range(MIDNIGHT + 10, MIDNIGHT + HOUR, 10):
         service.tick()
         if machine.time == MIDNIGHT + 10 * MINUTE:
@@ -213,5 +213,5 @@ def test_the_annotation_comes_back_after_a_restore_of_etcd_and_needs_no_api_for_
 
 def test_a_status_of_a_later_version_is_read_and_other_text_is_none() -> None:
     later = {"saved": 5, "novelty": 1, "rehearsals": [{"application": "db", "backup": 1, "time": 2, "novelty": 1}]}
-    assert decode_status(json.dumps(later)) == Status(saved=5, rehearsals=(Rehearsal("db", 1, 2),))
+    assert decode_status(json.dumps(later)) == BackupStatus(saved=5, rehearsals=(Rehearsal("db", 1, 2),))
     assert {decode_status(text) for text in ("", "[]", '{"due": "soon"}', '{"rehearsals": [{}]}')} == {None}

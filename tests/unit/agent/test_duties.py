@@ -10,10 +10,10 @@ from pathlib import Path
 
 import pytest
 
-from core.agent.alerts.machine import ThisMachine
+from core.agent.alerts.machine import AlertingMachine
 from core.agent.duties import serve
 
-MACHINE = ThisMachine(Path("/nonexistent"))
+MACHINE = AlertingMachine(Path("/nonexistent"))
 
 
 @dataclass

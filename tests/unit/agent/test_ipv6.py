@@ -16,7 +16,7 @@ from core.agent.gateway.decisions import Publication, publications
 from core.agent.gateway.objects import service_of, slice_of
 from core.agent.gateway.rendering import render_haproxy
 from core.agent.gateway.servers import Haproxy
-from core.agent.gateway.settings import Settings
+from core.agent.gateway.settings import GatewaySettings
 from core.model.schema.pod import KubernetesPod
 from core.workloads.pods.ports import service_manifest
 from tests.namespace import Namespace, namespace
@@ -68,8 +68,8 @@ class Gateway:
         return [client for client in (OLD, NEW, OTHER, SIX_TO_FOUR) if self.visit(client, port)]
 
 
-def settings(**fields: Any) -> Settings:
-    return Settings("", "", "", "", "gateway-1", haproxy_global=(), **fields)
+def settings(**fields: Any) -> GatewaySettings:
+    return GatewaySettings("", "", "", "", "gateway-1", haproxy_global=(), **fields)
 
 
 @pytest.fixture

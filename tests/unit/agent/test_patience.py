@@ -8,10 +8,10 @@ import pytest
 
 from core.agent.common.kubernetes import ApiError
 from core.agent.gateway.objects import Service, service_of
-from core.agent.gateway.settings import Settings
+from core.agent.gateway.settings import GatewaySettings
 from core.agent.gateway.watching import Watch
 
-SETTINGS = Settings("https://127.0.0.1:1", "", "", "", "gateway-1", pause=0.5, longest_pause=10)
+SETTINGS = GatewaySettings("https://127.0.0.1:1", "", "", "", "gateway-1", pause=0.5, longest_pause=10)
 
 
 @pytest.fixture

@@ -16,10 +16,10 @@ from core.agent.gateway.rendering import (
     stale_flows,
 )
 from core.agent.gateway.servers import sift
-from core.agent.gateway.settings import Settings
+from core.agent.gateway.settings import GatewaySettings
 from tests.unit.agent.tools import need
 
-SETTINGS = Settings(server="https://127.0.0.1:1", ca="", cert="", key="", node="gateway-1")
+SETTINGS = GatewaySettings(server="https://127.0.0.1:1", ca="", cert="", key="", node="gateway-1")
 WEB = Publication("default", "web", 80, "TCP", (("10.0.0.1", 8080), ("10.0.0.2", 8080)))
 DNS = Publication("default", "dns", 53, "UDP", (("10.0.0.1", 53), ("10.0.0.2", 5353)))
 

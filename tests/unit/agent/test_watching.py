@@ -5,7 +5,7 @@ import queue
 import time
 
 from core.agent.gateway.objects import service_of
-from core.agent.gateway.settings import Settings
+from core.agent.gateway.settings import GatewaySettings
 from core.agent.gateway.watching import Watch
 from tests.unit.agent.certificates import Authority
 from tests.unit.agent.conftest import Agent, until
@@ -99,7 +99,7 @@ def test_a_version_that_the_api_has_forgotten_is_listed_again(api: FakeApi, agen
 
 
 def test_an_api_that_is_back_without_its_history_counts_as_no_failure(api: FakeApi, agent: Agent) -> None:
-    watch = Watch(Settings(**agent.settings), SERVICES, service_of, queue.SimpleQueue())
+    watch = Watch(GatewaySettings(**agent.settings), SERVICES, service_of, queue.SimpleQueue())
     watch._version, watch._relist_at, watch._failures = str(api.version), time.monotonic() + 60, 5
     api.put(WEB)
     api.forget()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from core.api.home.events import Cost, CostsMeasured, RunFinished, RunStarted, StepReported
+from core.api.home.events import Downtime, DowntimeMeasured, RunFinished, RunStarted, StepReported
 from core.api.home.reports import Level
 from core.cli.stages.lines import MARKS, live_lines
 from core.cli.stages.printer import TerminalPrinter
@@ -54,9 +54,9 @@ def test_a_low_terminal_still_says_what_is_waited_for(height: int) -> None:
 
 @pytest.mark.parametrize("height", [12, 22, 60])
 def test_the_worst_cost_is_shown_beside_what_is_waited_for(height: int) -> None:
-    costs = tuple(Cost(f"app{failed}", "", 100, failed) for failed in range(100))
+    downtimes = tuple(Downtime(f"app{failed}", "", 100, failed) for failed in range(100))
     run = RunView(RUN)
-    run.apply([*EVENTS, CostsMeasured(time=NOON, costs=costs)])
+    run.apply([*EVENTS, DowntimeMeasured(time=NOON, downtimes=downtimes)])
     lines = ["".join(text for text, _ in line) for line in live_lines("lab", run, NOON, height)]
     assert "▲ app99: 99 of 100 requests failed" in lines
     assert any(line.startswith(f"◐ {run.awaited(NOON)[0].subject}  ") for line in lines), lines

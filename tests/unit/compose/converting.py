@@ -10,9 +10,9 @@ from typing import Any
 
 import pytest
 
-from core.api.home.proposals import ProposalRequest
-from core.backend.proposals.compose_files import project_of
-from core.backend.proposals.document import Site, document_text
+from core.api.home.init import InitRequest
+from core.backend.init.compose_files import project_of
+from core.backend.init.document import ProposedEnvironment, document_text
 from core.model.checks.futile_values import futile_values
 from core.model.checks.writers import several_writers
 from core.model.compose.conversion import Conversion, convert
@@ -62,8 +62,8 @@ def converted(
         Target("site", str(folder), "/secrets", host_paths=("/srv",), **target),
         {"alpha"},
     )
-    site = Site({"kind": "simulated"}, 1)
-    text = document_text(ProposalRequest("site", docker=target.get("docker", False)), site, conversion)
+    site = ProposedEnvironment({"kind": "simulated"}, 1)
+    text = document_text(InitRequest("site", docker=target.get("docker", False)), site, conversion)
     assert not list(several_writers(parse(text, extra_check=futile_values)))
     return Converted(conversion, text)
 

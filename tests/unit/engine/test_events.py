@@ -12,7 +12,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from core.engine.bus import Bus
-from core.engine.cost import Cost
+from core.engine.downtime import Downtime
 from core.engine.events import Event, EventsMissed, StepInfo, StepStarted, decode, encode
 from core.support.errors import Trouble
 
@@ -23,7 +23,7 @@ FIELDS: dict[object, st.SearchStrategy[object]] = {
     float: FINITE,
     int: st.integers(0, 2**53),
     tuple[StepInfo, ...]: st.lists(INFO).map(tuple),
-    tuple[Cost, ...]: st.lists(st.builds(Cost, away=FINITE, slowest=FINITE)).map(tuple),
+    tuple[Downtime, ...]: st.lists(st.builds(Downtime, away=FINITE, slowest=FINITE)).map(tuple),
     dict[str, int]: st.dictionaries(st.text(), st.integers(0, 9)),
 }
 

@@ -8,8 +8,8 @@ import stat
 from pathlib import Path
 
 from core.engine.bus import Bus
-from core.engine.cost import Cost
-from core.engine.events import CostsMeasured, Event, RequestRefused, RunCancelled, StepStarted
+from core.engine.downtime import Downtime
+from core.engine.events import DowntimeMeasured, Event, RequestRefused, RunCancelled, StepStarted
 from core.engine.run_socket import MAX_LINE_BYTES, RunSocket, follow, request_cancel, socket_path
 from core.support.unix_sockets import socket_address
 
@@ -64,8 +64,8 @@ async def test_every_follower_gets_previous_and_live_events(tmp_path: Path) -> N
         assert [event async for event in early] == [event async for event in late] == [started(2)]
 
 
-def measured(requests: int) -> CostsMeasured:
-    return CostsMeasured(time=1.0, costs=(Cost("web", "web", requests, 0),))
+def measured(requests: int) -> DowntimeMeasured:
+    return DowntimeMeasured(time=1.0, downtimes=(Downtime("web", "web", requests, 0),))
 
 
 async def test_a_follower_gets_the_latest_costs_and_all_later_ones(tmp_path: Path) -> None:

@@ -13,7 +13,7 @@ from core.environment.bundles.downloads import adopt_bundled_busybox, refuse_unf
 from core.environment.bundles.writing import image_sources
 from core.environment.context import EnvironmentContext
 from core.environment.restore.checks import Target
-from core.environment.restore.rollback import rolled_back
+from core.environment.restore.undoing_upgrades import rolled_back
 from core.machines.artifacts import version_table
 from core.machines.bundle.archive import Index, image_member, program_member, write_bundle
 from core.model.document import DocumentError, dump, parse

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from core.agent.certificates.schedule import Status
+from core.agent.certificates.schedule import CertificateStatus
 from core.api.health import with_health
 from core.api.status import (
     ApplicationStatus,
@@ -88,7 +88,10 @@ def test_an_alarm_names_the_outage_and_not_a_replica_that_is_leaving() -> None:
 
 
 def test_an_expired_host_certificate_is_an_outage_whatever_else_is_wrong_with_the_names() -> None:
-    states = {"new.example.org": Status("a"), "old.example.org": replace(Status("a"), starts=1, ends=2)}
+    states = {
+        "new.example.org": CertificateStatus("a"),
+        "old.example.org": replace(CertificateStatus("a"), starts=1, ends=2),
+    }
     findings = {host: judge(host, state, Gateways(()), now=3) for host, state in states.items()}
     expired = status(replace(ALPHA, conditions=(hosts_condition(findings, "site", is_running=False),)))
     assert expired.health == "down" and expired.cause.startswith("alpha: old.example.org: the certificate expired on")

@@ -8,7 +8,7 @@ from typing import Any
 
 from core.api.status import EnvironmentStatus
 from core.engine.lock import acquire
-from core.environment.visits.pace import PAUSE
+from core.environment.http_checks.rate_limits import PAUSE
 from core.server.incidents import Incidents
 from core.store.store import Store
 

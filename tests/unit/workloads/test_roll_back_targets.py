@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from core.environment.applications.roll_back import rolled_back
+from core.environment.applications.earlier_versions import rolled_back
 from core.model.document import dump, parse
 from core.model.environment import Environment
 from core.store.store import Store

@@ -14,7 +14,7 @@ from core.model.ports.opening import ANYWHERE
 from core.progress.opened_ports import audience_text
 from tui.main.pane.hints import Hints
 from tui.main.pane.readings import Readings
-from tui.main.pane.sheet import Row
+from tui.main.pane.sheet import SheetRow
 from tui.state.application_facts import data_of, job_timing, short_image
 from tui.state.tree import TreeLine
 from tui.widgets.glyphs import State
@@ -55,11 +55,11 @@ class ApplicationPage:
     hints: Hints
     now: float
 
-    def sections(self) -> dict[str, Sequence[Row]]:
+    def sections(self) -> dict[str, Sequence[SheetRow]]:
         """The sections by their titles; those without rows are not shown."""
         profile, trouble = self.readings.profile.value, self.readings.profile.trouble
         if profile is None:
-            return {"Versions": [Row("unknown", trouble)]}
+            return {"Versions": [SheetRow("unknown", trouble)]}
         return {
             "Versions": list(self._versions(profile)),
             "Jobs": list(self._jobs(profile)),
@@ -82,63 +82,63 @@ class ApplicationPage:
 
     # Versions
 
-    def _versions(self, profile: Profile) -> Iterator[Row]:
+    def _versions(self, profile: Profile) -> Iterator[SheetRow]:
         current = next((version for version in profile.versions if version.is_current), None)
         back = next((way for way in profile.ways_back if current and way.application == current.application), None)
         declared = ", ".join(short_image(application.image) for application in profile.applications)
         if current is None:
-            yield Row("declared", declared)
+            yield SheetRow("declared", declared)
             return
         text = f"{_images(current)}, for {age(self.now - current.since)}, by {current.by}"
         is_serving = any(each.reachable for each in self.component.applications if each.name in current.images)
         state = self._state("ready" if is_serving else self.line.state)
-        yield Row(f"version {current.number}", text, state, tone="text")
+        yield SheetRow(f"version {current.number}", text, state, tone="text")
         yield from self._changed_by_hand(current)
         if back is not None and back.number == current.number:
             yield self._unfinished(current, back, declared)
         yield from self._earlier([version for version in profile.versions if version is not current], back)
 
-    def _changed_by_hand(self, current: DeployedVersion) -> Iterator[Row]:
+    def _changed_by_hand(self, current: DeployedVersion) -> Iterator[SheetRow]:
         running = {each.image for each in self.component.instances if each.ready and each.image and each.uid}
         if running and running.isdisjoint(current.images.values()) and not self.line.branch.running:
             text = f"its pods have {', '.join(map(short_image, sorted(running)))}, which no deployment has recorded"
-            yield Row("but", text, self._state("degraded"))
+            yield SheetRow("but", text, self._state("degraded"))
 
-    def _unfinished(self, current: DeployedVersion, back: WayBack, declared: str) -> Row:
+    def _unfinished(self, current: DeployedVersion, back: WayBack, declared: str) -> SheetRow:
         """A roll-back stays with the present version after a failed deployment, or if its data is still to go back."""
         if back.takes_data:
-            return Row(
+            return SheetRow(
                 "its data", f"has a copy{self._copy(current)}", hint=self.hints.action("rollback", "Take it back")
             )
         if self.line.branch.running:
-            return Row("next", declared, "working")
+            return SheetRow("next", declared, "working")
         text = f"{declared} is only in the document"
-        return Row("failed", text, self._state("degraded"), self.hints.action("rollback", "Go back"))
+        return SheetRow("failed", text, self._state("degraded"), self.hints.action("rollback", "Go back"))
 
-    def _earlier(self, versions: Sequence[DeployedVersion], back: WayBack | None) -> Iterator[Row]:
+    def _earlier(self, versions: Sequence[DeployedVersion], back: WayBack | None) -> Iterator[SheetRow]:
         target = next((version for version in versions if back and version.number == back.number), None)
         shown = [version for number, version in enumerate(versions) if number < _MOST_EARLIER or version is target]
         for version in shown:
             text = f"{_images(version)}, {age(self.now - version.since)} ago, by {version.by}"
-            row = Row(f"version {version.number}", text, tone="dim")
+            row = SheetRow(f"version {version.number}", text, tone="dim")
             if back and version is target:
                 data = f", with its data{self._copy(version)}" * back.takes_data
                 row = row._replace(hint=self.hints.action("rollback", f"Go back{data}"))
             yield row
         if rest := len(versions) - len(shown):
-            yield Row("", (Span(f"and {format_count(rest, 'earlier version')}", "dim"),))
+            yield SheetRow("", (Span(f"and {format_count(rest, 'earlier version')}", "dim"),))
 
     def _copy(self, version: DeployedVersion) -> str:
         return f" of {age(self.now - version.copied)} ago" if version.copied else ""
 
     # Jobs
 
-    def _jobs(self, profile: Profile) -> Iterator[Row]:
+    def _jobs(self, profile: Profile) -> Iterator[SheetRow]:
         jobs = [(application, job) for application in profile.applications for job in application.jobs]
         for application, job in jobs:
             state, outcome = self._outcome(application, job)
             label = job.name if len(profile.applications) == 1 else f"{application.name}/{job.name}"
-            yield Row(label, f"{outcome}; runs {job_timing(job)}", state and self._state(state))
+            yield SheetRow(label, f"{outcome}; runs {job_timing(job)}", state and self._state(state))
 
     def _outcome(self, application: ApplicationProfile, job: JobProfile) -> tuple[State | None, str]:
         reading = self.readings.job_runs
@@ -153,12 +153,12 @@ class ApplicationPage:
 
     # Data
 
-    def _data(self, profile: Profile) -> Iterator[Row]:
+    def _data(self, profile: Profile) -> Iterator[SheetRow]:
         for data in data_of(self.line.environment, self.component, profile.applications):
             is_sound = bool(data.saved) and not data.rehearsal_problem
             text = age_of_copy(data, self.now, age) + (f"; {self._rehearsal(data)}" if data.saved else "")
             label = data_title(data).replace(f" {self.component.namespace}/", " ")
-            yield Row(label, text, self._state("ready" if is_sound else "degraded"))
+            yield SheetRow(label, text, self._state("ready" if is_sound else "degraded"))
 
     def _rehearsal(self, data: DataStatus) -> str:
         if data.rehearsed is None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from tui.main.pane.hints import Hints
-from tui.main.pane.sheet import Row, Sheet
+from tui.main.pane.sheet import Sheet, SheetRow
 from tui.main.pane.usage_rows import usage_rows
 from tui.state.contexts import ContextStatuses, OpenContext
 from tui.state.shared import SharedState
@@ -23,12 +23,12 @@ def context_overview(line: TreeLine, context: OpenContext, shared: SharedState) 
     """The state and the facts of a context, with its usage or that of the selected namespace."""
     status, state = context.status, context.state
     details = [
-        Row("server", status.server),
-        Row("version", context.details.version if context.details else ""),
-        Row("user", status.user),
-        Row("default namespace", status.namespace),
-        Row("namespaces", _namespaces(context)),
-        Row("kubeconfig", status.file),
+        SheetRow("server", status.server),
+        SheetRow("version", context.details.version if context.details else ""),
+        SheetRow("user", status.user),
+        SheetRow("default namespace", status.namespace),
+        SheetRow("namespaces", _namespaces(context)),
+        SheetRow("kubeconfig", status.file),
     ]
     return Sheet(
         state,
@@ -51,7 +51,7 @@ def _namespaces(context: OpenContext) -> str:
 def group_overview(line: TreeLine, contexts: ContextStatuses) -> Sheet:
     """The contexts of a group with their states."""
     rows = [
-        Row(context.status.name, context.trouble or _STATE_LABELS.get(context.state, context.state), context.state)
+        SheetRow(context.status.name, context.trouble or _STATE_LABELS.get(context.state, context.state), context.state)
         for context in contexts
         if contexts.group_of(context.status.name) == line.name
     ]

@@ -14,7 +14,7 @@ from tui.main.pane.facts import detail_rows, machines_of, member_rows, parts_of
 from tui.main.pane.hints import Hints
 from tui.main.pane.other_workloads import fault_rows, others_overview
 from tui.main.pane.readings import Readings
-from tui.main.pane.sheet import ADDRESSES, Row, Sheet
+from tui.main.pane.sheet import ADDRESSES, Sheet, SheetRow
 from tui.main.pane.usage_rows import container_rows, usage_rows
 from tui.main.pane.verdict import component_rows, condition_rows, verdict
 from tui.objects.endpoints import address_of, endpoints_of, name_of, no_endpoints, state_behind, widest_by_port
@@ -43,30 +43,30 @@ def environment_overview(line: TreeLine, readings: Readings, shared: SharedState
         "Conditions": list(condition_rows(line, own, hints)) if own else [],
         "Components": list(component_rows(line)),
     }
-    sections: dict[str, Sequence[Row]] = {
+    sections: dict[str, Sequence[SheetRow]] = {
         ADDRESSES: list(_address_rows(line, readings, hints, page)),
         **(page.sections() if page else {}),
         "If this machine dies": list(_impact_rows(line)),
         **(routine | health if line.state == "ready" else health | routine),
         **member_rows(line),
-        "Details": [*detail_rows(line), Row("no diagnosis", readings.diagnosis.trouble)],
+        "Details": [*detail_rows(line), SheetRow("no diagnosis", readings.diagnosis.trouble)],
     }
     top = verdict(line, readings.diagnosis.value or "", hints, now)
     summary = ", ".join(filter(None, (answer_text(line) if page else "", top.summary)))
     return top._replace(summary=summary, sections=sections, section_keys=page.section_keys() if page else {})
 
 
-def _impact_rows(line: TreeLine) -> Iterator[Row]:
+def _impact_rows(line: TreeLine) -> Iterator[SheetRow]:
     for node in machines_of(line) if line.kind in ("machine", "host") and line.branch.stale_since is None else ():
         parts = impact_parts(node.impact) or {"": "nothing stops, and no data is lost"} if node.impact else {}
-        yield from (Row(label, names) for label, names in parts.items())
+        yield from (SheetRow(label, names) for label, names in parts.items())
 
 
-def _address_rows(line: TreeLine, readings: Readings, hints: Hints, page: ApplicationPage | None) -> Iterator[Row]:
+def _address_rows(line: TreeLine, readings: Readings, hints: Hints, page: ApplicationPage | None) -> Iterator[SheetRow]:
     if line.kind in ("control-plane", "workers", "pool", "machine", "other"):
         return
     if readings.endpoints.value is None:
-        yield Row("unknown", readings.endpoints.trouble)
+        yield SheetRow("unknown", readings.endpoints.trouble)
         return
     endpoints = endpoints_of(line, readings.endpoints.value)
     ports = widest_by_port(endpoints)
@@ -74,27 +74,27 @@ def _address_rows(line: TreeLine, readings: Readings, hints: Hints, page: Applic
     width = max((len(address_of(port[0])) for port in shown), default=0)
     yield from (_address_row(line, port, width, page.audience(port[0]) if page else "") for port in shown)
     if not ports:
-        yield Row("", (Span(no_endpoints(line), "dim"),))
+        yield SheetRow("", (Span(no_endpoints(line), "dim"),))
     elif shown != ports and (key := hints.binding("pane.endpoints", "")[:1]):
-        yield Row("", (Span("press ", "dim"), *key, Span(f" for all {len(ports)} ports", "dim")))
+        yield SheetRow("", (Span("press ", "dim"), *key, Span(f" for all {len(ports)} ports", "dim")))
 
 
-def _address_row(line: TreeLine, port: Sequence[EndpointStatus], width: int, audience: str) -> Row:
+def _address_row(line: TreeLine, port: Sequence[EndpointStatus], width: int, audience: str) -> SheetRow:
     first, (address, *others) = port[0], map(address_of, port)
     value = ((Link if "://" in address else Span)(address), Span(" " * (width - len(address))))
     note = (audience or first.scope) + (f", also {', '.join(others)}" if others else "")
-    return Row(name_of(first), value, state_behind(line, first), (Span(note, "dim"),))
+    return SheetRow(name_of(first), value, state_behind(line, first), (Span(note, "dim"),))
 
 
-def _upkeep_rows(line: TreeLine, readings: Readings, hints: Hints, now: float) -> Iterator[Row]:
+def _upkeep_rows(line: TreeLine, readings: Readings, hints: Hints, now: float) -> Iterator[SheetRow]:
     environment = line.environment
     if line.kind not in ("environment", "cluster", "host") or not environment.deployed:
         return
     if environment.draft and not line.branch.running:
-        yield Row("draft", "has changes that are not deployed", hint=hints.action("draft", "Show them"))
+        yield SheetRow("draft", "has changes that are not deployed", hint=hints.action("draft", "Show them"))
     # The machines' scheduled backups are in no journal; their condition has the last one.
     is_scheduled = any(condition.type == BACKUPS_ON_SCHEDULE for condition in environment.conditions)
-    yield Row(
+    yield SheetRow(
         "backup by hand" if is_scheduled else "last backup",
         _backup_text(line, readings, now),
         hint=hints.action("backup"),
@@ -102,10 +102,10 @@ def _upkeep_rows(line: TreeLine, readings: Readings, hints: Hints, now: float) -
     yield from _data_rows(line, now)
     for condition in environment.conditions:
         label = re.sub("(?<=[a-z])(?=[A-Z])", " ", condition.type).lower()
-        yield Row(label, condition.message, "ready" if condition.status == "True" else "degraded")
+        yield SheetRow(label, condition.message, "ready" if condition.status == "True" else "degraded")
     if readings.versions.value is not None:
         yield from _version_rows(line, readings.versions.value, hints)
-    yield Row("newer versions", readings.versions.trouble and f"unknown: {readings.versions.trouble}")
+    yield SheetRow("newer versions", readings.versions.trouble and f"unknown: {readings.versions.trouble}")
 
 
 def _backup_text(line: TreeLine, readings: Readings, now: float) -> str:
@@ -122,23 +122,25 @@ def _backup_text(line: TreeLine, readings: Readings, now: float) -> str:
     return text + lacks + (f"; etcd snapshot {age(now - snapshot)} ago" if snapshot else "")
 
 
-def _data_rows(line: TreeLine, now: float) -> Iterator[Row]:
+def _data_rows(line: TreeLine, now: float) -> Iterator[SheetRow]:
     """The data that no backup has comes first, then the oldest."""
     owners = [part for part in parts_of(line) if part.data]
     rows = sorted(((each, part.name) for part in owners for each in part.data), key=lambda row: row[0].saved or 0)
     for data, owner in rows[:_MOST_DATA]:
         title = data_title(data) + (f" of {owner}" if len(owners) > 1 else "")
-        yield Row("data", f"{title}: {age_of_copy(data, now, age)}", "ready" if data.saved else "degraded")
+        yield SheetRow("data", f"{title}: {age_of_copy(data, now, age)}", "ready" if data.saved else "degraded")
     if rest := [data for data, _ in rows[_MOST_DATA:]]:
         unsaved = sum(data.saved is None for data in rest)
-        yield Row("data", f"{len(rest)} more, {unsaved or 'none'} of them in no backup; `gondolier status` lists all")
+        yield SheetRow(
+            "data", f"{len(rest)} more, {unsaved or 'none'} of them in no backup; `gondolier status` lists all"
+        )
 
 
-def _version_rows(line: TreeLine, known: KnownVersions, hints: Hints) -> Iterator[Row]:
+def _version_rows(line: TreeLine, known: KnownVersions, hints: Hints) -> Iterator[SheetRow]:
     places = {(line.environment.environment, part.name) for part in parts_of(line)}
     clusters = [each for each in known.clusters if (each.environment, each.cluster) in places and each.installed]
     for cluster in clusters:
         label = f"{cluster.cluster} version" if len(clusters) > 1 else "Kubernetes"
         installed, newer = cluster.installed.get("kubernetes", ""), ", ".join(newer_versions(cluster, known).values())
         offer = (Span(installed), Span(f"   newer: {newer}", "working"))
-        yield Row(label, offer, hint=hints.action("upgrade", "Upgrade")) if newer else Row(label, installed)
+        yield SheetRow(label, offer, hint=hints.action("upgrade", "Upgrade")) if newer else SheetRow(label, installed)

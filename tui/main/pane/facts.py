@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from core.api.status import ComponentStatus, EtcdStatus, InstanceStatus, NodeStatus
-from tui.main.pane.sheet import Row
+from tui.main.pane.sheet import SheetRow
 from tui.state.tree import instance_note
 from tui.state.tree_line import TreeLine, is_in_group
 from tui.widgets.health import age, instance_state, node_state, restarts_text
@@ -67,23 +67,23 @@ def _ready_of(ready: int, total: int, noun: str) -> str:
     return f"{ready} of {format_count(total, noun)} ready" if total else ""
 
 
-def member_rows(line: TreeLine) -> dict[str, Sequence[Row]]:
+def member_rows(line: TreeLine) -> dict[str, Sequence[SheetRow]]:
     """The machines of a group, the pods of a workload or the containers of a host, by their title."""
     if line.component is None or line.node or line.instance or line.kind == "cluster":
         return {}
     if line.is_component:
         title = "Containers" if line.kind == "host" else "Pods"
-        rows = [Row(each.name, _instance_text(line, each), instance_state(each)) for each in instances_of(line)]
+        rows = [SheetRow(each.name, _instance_text(line, each), instance_state(each)) for each in instances_of(line)]
     else:
         title, rows = "Machines", list(_machine_rows(line, line.component))
     rows.sort(key=lambda row: row.state == "ready")
     shown = [row if line.branch.stale_since is None else row._replace(state="stale") for row in rows[:_MOST_ROWS]]
-    return {title: [*shown, Row("", f"and {len(rows) - len(shown):,} more" if rows[_MOST_ROWS:] else "")]}
+    return {title: [*shown, SheetRow("", f"and {len(rows) - len(shown):,} more" if rows[_MOST_ROWS:] else "")]}
 
 
-def _machine_rows(line: TreeLine, cluster: ComponentStatus) -> Iterator[Row]:
+def _machine_rows(line: TreeLine, cluster: ComponentStatus) -> Iterator[SheetRow]:
     for node in machines_of(line):
-        yield Row(node.name, f"{node.address}  {node.note}", node_state(line.environment, cluster, node))
+        yield SheetRow(node.name, f"{node.address}  {node.note}", node_state(line.environment, cluster, node))
 
 
 def _instance_text(line: TreeLine, instance: InstanceStatus) -> str:
@@ -92,9 +92,9 @@ def _instance_text(line: TreeLine, instance: InstanceStatus) -> str:
     return f"{instance_note(instance)}{place}, {age(instance.age_seconds)} old{restarts}"
 
 
-def detail_rows(line: TreeLine) -> list[Row]:
+def detail_rows(line: TreeLine) -> list[SheetRow]:
     """The facts that no other section has."""
-    return [Row(label, text) for label, text in _facts(line)]
+    return [SheetRow(label, text) for label, text in _facts(line)]
 
 
 def _facts(line: TreeLine) -> Facts:

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from core.api.status import ObjectFault, OtherWorkloads
 from tui.main.pane.hints import Hints
-from tui.main.pane.sheet import Row, Sheet
+from tui.main.pane.sheet import Sheet, SheetRow
 from tui.state.tree import TreeLine
 from tui.widgets.health import object_state
 from tui.widgets.text import format_count
@@ -21,7 +21,7 @@ def others_overview(line: TreeLine, diagnosis: str, hints: Hints) -> Sheet:
         return Sheet(line.shown_state, line.title, causes=[diagnosis or fault.cause], keys=keys)
     others = (line.component and line.component.others) or OtherWorkloads()
     rest = others.broken - len(others.faults)
-    rows = [*fault_rows(line, others.faults), Row("", f"and {rest:,} more" if rest else "")]
+    rows = [*fault_rows(line, others.faults), SheetRow("", f"and {rest:,} more" if rest else "")]
     return Sheet(
         line.shown_state,
         f"{line.title}: {line.note or line.state}",
@@ -32,8 +32,8 @@ def others_overview(line: TreeLine, diagnosis: str, hints: Hints) -> Sheet:
     )
 
 
-def fault_rows(line: TreeLine, faults: Sequence[ObjectFault]) -> Iterator[Row]:
+def fault_rows(line: TreeLine, faults: Sequence[ObjectFault]) -> Iterator[SheetRow]:
     """A row for each object that is broken."""
     for fault in faults:
         state = object_state(line.environment, fault) if line.branch.stale_since is None else "stale"
-        yield Row(f"{fault.kind} in {fault.namespace}", fault.cause, state)
+        yield SheetRow(f"{fault.kind} in {fault.namespace}", fault.cause, state)

@@ -18,7 +18,7 @@ _INDENT = Span("  ")
 _MIN_LABEL = 17
 
 
-class Row(NamedTuple):
+class SheetRow(NamedTuple):
     """A label with a text, which wraps, or with spans; `hint` follows them, on the next line if need be.
 
     Without a `tone`, the text of what is ready is dim.
@@ -39,7 +39,7 @@ class Sheet(NamedTuple):
     summary: str = ""
     causes: Sequence[str] = ()
     keys: Sequence[Line] = ()
-    sections: Mapping[str, Sequence[Row]] = {}
+    sections: Mapping[str, Sequence[SheetRow]] = {}
     section_keys: Mapping[str, Sequence[Line]] = {}
 
 
@@ -84,7 +84,7 @@ def _title(title: str, keys: Sequence[Line], width: int, glyphs: Glyphs) -> Line
     return (Span(f"{title} ", "title"), Span(glyphs.rule * (width - len(title) - 1 - width_of(ending)), "dim"), *ending)
 
 
-def _row_lines(row: Row, label_width: int, width: int, glyphs: Glyphs) -> list[Line]:
+def _row_lines(row: SheetRow, label_width: int, width: int, glyphs: Glyphs) -> list[Line]:
     tone: Tone = "dim" if row.state is None else TONE_OF[row.state] if row.state in FAULTS else "text"
     label = Span(f" {cell(glyphs.fold(row.label), label_width, glyphs.ellipsis)}  ", tone)
     prefix: Line = (glyphs.mark(row.state) if row.state else Span(" "), label)

@@ -10,7 +10,7 @@ from core.api.status import UsageStatus
 from core.api.views import Usage
 from tui.main.pane.facts import instances_of, machines_of
 from tui.main.pane.readings import Reading
-from tui.main.pane.sheet import Row
+from tui.main.pane.sheet import SheetRow
 from tui.objects.usage_columns import pressure_tone, share_text
 from tui.state.live_targets import measured_clusters
 from tui.state.loads import Load, cores_text, total_load
@@ -22,21 +22,21 @@ from tui.widgets.text import Span
 _BAR = 20
 
 
-def usage_rows(line: TreeLine, shared: SharedState) -> Iterator[Row]:
+def usage_rows(line: TreeLine, shared: SharedState) -> Iterator[SheetRow]:
     """CPU and memory in each cluster of a line, or why they are unknown."""
     for cluster in measured_clusters(line):
         usage, name = shared.usages.get(cluster), cluster.cluster if line.kind == "environment" else ""
         if usage is not None and not usage.available:
-            yield Row(name or "unknown", usage.reason)
+            yield SheetRow(name or "unknown", usage.reason)
         elif usage is not None and (load := total_load(_loads(line, cluster, usage, shared))):
             yield from _load_rows(name, load, shared.glyphs)
 
 
 def container_rows(
     line: TreeLine, reading: Reading[tuple[str, str], Sequence[UsageStatus]], glyphs: Glyphs
-) -> Iterator[Row]:
+) -> Iterator[SheetRow]:
     """CPU and memory of a Docker host's containers; the limit of one that has none is the machine's memory."""
-    yield Row("unknown", reading.trouble)
+    yield SheetRow("unknown", reading.trouble)
     for used in reading.value or ():
         if line.instance in ("", used.application):
             load = Load(used.cpu, used.memory, memory_total=used.memory_limit)
@@ -59,7 +59,7 @@ def _loads(line: TreeLine, cluster: ClusterRef, usage: Usage, shared: SharedStat
     return [Load(points[-1].cpu, points[-1].memory) for points in histories if points]
 
 
-def _load_rows(name: str, load: Load, glyphs: Glyphs) -> Iterator[Row]:
+def _load_rows(name: str, load: Load, glyphs: Glyphs) -> Iterator[SheetRow]:
     """CPU and memory, with a bar where the total is known."""
     cores = cores_text(load.cpu, load.cpu_total) if load.cpu_total else cpu_text(load.cpu)
     memory = memory_text(load.memory) + (f" of {memory_text(load.memory_total)}" if load.memory_total else "")
@@ -67,11 +67,11 @@ def _load_rows(name: str, load: Load, glyphs: Glyphs) -> Iterator[Row]:
     yield _row(f"{name} memory".lstrip(), load.memory, load.memory_total, memory, glyphs)
 
 
-def _row(label: str, used: float, total: float, amount: str, glyphs: Glyphs) -> Row:
+def _row(label: str, used: float, total: float, amount: str, glyphs: Glyphs) -> SheetRow:
     if not total:
-        return Row(label, amount)
+        return SheetRow(label, amount)
     percentage = 100 * used / total
     number, bar = share_text(percentage, glyphs, _BAR).split()
     tone = pressure_tone(percentage)
     gauge = glyphs.gauge(bar.count(glyphs.bar), _BAR, "good" if tone == "text" else tone)
-    return Row(label, (*gauge, Span(f" {number:>4}", tone)), hint=(Span(amount, "dim"),))
+    return SheetRow(label, (*gauge, Span(f" {number:>4}", tone)), hint=(Span(amount, "dim"),))

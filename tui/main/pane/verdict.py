@@ -9,7 +9,7 @@ from core.api.health import failing_gateways, own_conditions, unmet_conditions
 from core.api.status import NOTICES, REBOOT_REQUIRED, ComponentStatus
 from tui.main.pane.facts import component_counts, counts, instances_of, machines_of, parts_of
 from tui.main.pane.hints import Hints
-from tui.main.pane.sheet import Row, Sheet
+from tui.main.pane.sheet import Sheet, SheetRow
 from tui.state.inferences import component_label
 from tui.state.live_targets import unhealthy_target
 from tui.state.tree import TreeLine
@@ -109,18 +109,18 @@ def _remedies(line: TreeLine, hints: Hints) -> Iterator[Line]:
         yield hints.action("plan", "Plan a repair")
 
 
-def condition_rows(line: TreeLine, component: ComponentStatus, hints: Hints) -> Iterator[Row]:
+def condition_rows(line: TreeLine, component: ComponentStatus, hints: Hints) -> Iterator[SheetRow]:
     """A row for each condition, the unmet ones first; during a run without their advice, which is for repairs."""
     for condition in sorted(own_conditions(component), key=lambda condition: condition.status == "True"):
         state = condition_state(line.environment, component, condition)
         text = "not yet" if state == "working" else condition.message or condition.reason
         hint = hints.action("reboot") if condition.type == REBOOT_REQUIRED else EMPTY
         first, *others = _statements(text)
-        yield Row(condition.type, first, state if line.branch.stale_since is None else "stale", hint)
-        yield from (Row("", statement) for statement in others)
+        yield SheetRow(condition.type, first, state if line.branch.stale_since is None else "stale", hint)
+        yield from (SheetRow("", statement) for statement in others)
 
 
-def component_rows(line: TreeLine) -> Iterator[Row]:
+def component_rows(line: TreeLine) -> Iterator[SheetRow]:
     """A row for each component below a line, with more for its notices and for several unmet conditions."""
     environment = line.environment
     for part in (part for part in parts_of(line) if part is not line.component):
@@ -130,13 +130,13 @@ def component_rows(line: TreeLine) -> Iterator[Row]:
         unmet = unmet_conditions(part) if state in (*FAULTS, "stale") else []
         if len(unmet) == 1:
             label += f": {unmet.pop().message.removeprefix(f'{part.name}: ')}"
-        yield Row(part.name, count or label, state)
+        yield SheetRow(part.name, count or label, state)
         for condition in (*unmet, *(condition for condition in part.conditions if condition.type in NOTICES)):
-            yield Row(f"  {condition.type}", condition.message or condition.reason)
+            yield SheetRow(f"  {condition.type}", condition.message or condition.reason)
     for cluster in (part for part in parts_of(line) if part.others and part.others.broken):
         broken = format_count(cluster.others.broken if cluster.others else 0, "fault")
         state = others_state(environment, cluster) if line.branch.stale_since is None else "stale"
-        yield Row("other workloads", f"{broken} in {cluster.name}", state)
+        yield SheetRow("other workloads", f"{broken} in {cluster.name}", state)
 
 
 def _statements(message: str) -> list[str]:

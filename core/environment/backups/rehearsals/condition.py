@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, replace
 
-from core.agent.backups.status import Status
+from core.agent.backups.status import BackupStatus
 from core.agent.rehearsals.jobs import read_results
 from core.agent.rehearsals.result import Rehearsal
 from core.api.status import ConditionStatus
@@ -45,14 +45,14 @@ def _applications(environment: Environment) -> set[str]:
 
 
 def rehearsal_conditions(
-    store: Store, environment: Environment, statuses: Mapping[str, Status | None]
+    store: Store, environment: Environment, statuses: Mapping[str, BackupStatus | None]
 ) -> tuple[ConditionStatus, ...]:
     """The condition `BackupRehearsed`, once there was a rehearsal."""
     return condition_of(last_rehearsals(store, environment, statuses), time.time())
 
 
 def last_rehearsals(
-    store: Store, environment: Environment, statuses: Mapping[str, Status | None], component: str | None = None
+    store: Store, environment: Environment, statuses: Mapping[str, BackupStatus | None], component: str | None = None
 ) -> list[Rehearsal]:
     """The results of each machine's last rehearsal, of either sort; with a component, only those of its machines."""
     recorded, machines = recorded_rehearsals(store, environment), store.machines.list(environment.name, component)

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import suppress
 
 from core.agent.backups.settings import STATUS
-from core.agent.backups.status import Status, backup_problem, clock, decode_status
+from core.agent.backups.status import BackupStatus, backup_problem, clock, decode_status
 from core.api.health import BACKUPS_ON_SCHEDULE
 from core.api.status import ConditionStatus
 from core.environment.backups.scheduled.savers import savers
@@ -17,18 +17,18 @@ from core.support.errors import Trouble
 
 _TIMEOUT = 5.0
 
-Statuses = Mapping[str, Status | None]
+Statuses = Mapping[str, BackupStatus | None]
 """By machine; None for one that has no status. One that has not answered is left out."""
 
 
-async def read_status(connection: Connection) -> Status | None:
+async def read_status(connection: Connection) -> BackupStatus | None:
     """A machine's status, None if the service has written none. Raises `Trouble` if it cannot be read."""
     return decode_status((await connection.read(STATUS) or b"").decode(errors="replace"))
 
 
 async def read_statuses(context: EnvironmentContext) -> Statuses:
     """The statuses of an observed environment's machines; none without `backups`."""
-    statuses: dict[str, Status | None] = {}
+    statuses: dict[str, BackupStatus | None] = {}
 
     async def read(machine: str) -> None:
         with suppress(Trouble, OSError):

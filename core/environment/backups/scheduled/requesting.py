@@ -7,7 +7,7 @@ import time
 from datetime import UTC, datetime
 
 from core.agent.backups.settings import REQUEST
-from core.agent.backups.status import Status
+from core.agent.backups.status import BackupStatus
 from core.engine.step import Report
 from core.environment.backups.scheduled.machine_status import read_status, read_statuses
 from core.environment.backups.scheduled.repositories import backups_of
@@ -67,12 +67,12 @@ async def _failure_of(context: EnvironmentContext, machine: str, moment: int, re
     return ""
 
 
-async def _outcome(connection: Connection, moment: int) -> Status:
+async def _outcome(connection: Connection, moment: int) -> BackupStatus:
     """The status once the part is complete. Nothing limits the wait while the service runs: data may be large."""
     stopped = 0
     while stopped < _STOPPED_LOOKS:
         await asyncio.sleep(_PAUSE)
-        status = await read_status(connection) or Status()
+        status = await read_status(connection) or BackupStatus()
         if status.requested >= moment:
             if status.failure:
                 raise Trouble(status.failure)

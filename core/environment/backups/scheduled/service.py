@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from dataclasses import asdict, replace
 from functools import partial
 
-from core.agent.backups.settings import FOLDER, NAME, PROGRAMS, RESTIC, SETTINGS, Settings, is_exempt
+from core.agent.backups.settings import FOLDER, NAME, PROGRAMS, RESTIC, SETTINGS, BackupSettings, is_exempt
 from core.cluster.spec.blueprint import secret_file, unit_file
 from core.cluster.volumes.host_paths import host_data_paths
 from core.engine.step import Change, Report, Step
@@ -71,10 +71,10 @@ def _owner(site: Site) -> MachineOwner:
     return site.host if isinstance(site, HostContext) else site.blueprint.cluster
 
 
-def _settings(context: EnvironmentContext, site: Site, node: Node, host_paths: Sequence[str]) -> Settings:
+def _settings(context: EnvironmentContext, site: Site, node: Node, host_paths: Sequence[str]) -> BackupSettings:
     backups, is_host = backups_of(context.declared), isinstance(site, HostContext)
     volumes = [host_path_volume(site.component, node.name, path, on_docker_host=is_host) for path in host_paths]
-    return Settings(
+    return BackupSettings(
         environment=context.name,
         identity=context.store.environments.require(context.name).id,
         component=site.component,

@@ -8,8 +8,8 @@ from aiohttp import web
 
 from core.simulator.docker.engine import Engine
 from core.simulator.docker.output import STDOUT, follow_lines, frame, program_of
-from core.simulator.docker.records import Container
-from core.simulator.docker.web.execution import Input, context_of
+from core.simulator.docker.records import DockerContainer
+from core.simulator.docker.web.execution import ExecInput, context_of
 from core.simulator.docker.web.requests import container, engine
 from core.simulator.kubernetes.hooks import Streams
 from core.simulator.kubernetes.kubelet.one_off import carry_out, converse, is_one_off, reads_input
@@ -18,7 +18,7 @@ from core.simulator.kubernetes.kubelet.one_off import carry_out, converse, is_on
 class _HalfOpen(asyncio.Protocol):
     """Takes the input of an upgraded connection, which aiohttp's `server` would close at the end of that."""
 
-    def __init__(self, server: asyncio.Protocol, stdin: Input) -> None:
+    def __init__(self, server: asyncio.Protocol, stdin: ExecInput) -> None:
         self._server, self._stdin = server, stdin
 
     def data_received(self, data: bytes) -> None:
@@ -33,7 +33,7 @@ class _HalfOpen(asyncio.Protocol):
         self._server.connection_lost(exc)
 
 
-def begin_work(target: Engine, record: Container) -> None:
+def begin_work(target: Engine, record: DockerContainer) -> None:
     """Carry out the command of a job that has just started, or the entry point of a database."""
     if not is_one_off(record.labels) and (server := context_of(target, record).server):
         server.initialize()
@@ -47,7 +47,7 @@ async def attach(request: web.Request) -> web.StreamResponse:
     target, record = engine(request), container(request)
     response = web.StreamResponse(status=101, headers={"Connection": "Upgrade", "Upgrade": "tcp"})
     await response.prepare(request)
-    stdin, transport = Input(), request.transport
+    stdin, transport = ExecInput(), request.transport
     assert transport is not None
     transport.set_protocol(_HalfOpen(request.protocol, stdin))
 
@@ -61,7 +61,7 @@ async def attach(request: web.Request) -> web.StreamResponse:
     return response
 
 
-async def _stream(target: Engine, record: Container, streams: Streams) -> None:
+async def _stream(target: Engine, record: DockerContainer, streams: Streams) -> None:
     if not reads_input(program_of(record)):
         async for line in follow_lines(record, target.machine.clock, 0.0):
             await streams.stdout(f"{line.text}{chr(13) * record.tty}\n".encode())

@@ -15,7 +15,7 @@ from core.simulator.docker.archive import read_text
 from core.simulator.docker.engine import Engine, mounts_of
 from core.simulator.docker.errors import EngineError, no_such
 from core.simulator.docker.output import STDERR, STDOUT, frame, program_of
-from core.simulator.docker.records import Body, Container, new_id
+from core.simulator.docker.records import Body, DockerContainer, new_id
 from core.simulator.docker.web.requests import body, container, engine, json_response
 from core.simulator.kubernetes.errors import ApiError
 from core.simulator.kubernetes.hooks import Streams
@@ -61,7 +61,7 @@ async def start(request: web.Request) -> web.StreamResponse:
         return await _attached(request, execution)
     settings = await body(request)
     pieces: list[bytes] = []
-    await _run(engine(request), execution, Input(), pieces.append)
+    await _run(engine(request), execution, ExecInput(), pieces.append)
     return web.Response(body=b"" if settings.get("Detach") else b"".join(pieces))
 
 
@@ -76,7 +76,7 @@ async def inspect(request: web.Request) -> web.Response:
     )
 
 
-class Input(asyncio.Queue[bytes]):
+class ExecInput(asyncio.Queue[bytes]):
     """The input of an upgraded connection. Implements the part of aiohttp's parser that this needs."""
 
     def feed_data(self, data: bytes) -> tuple[bool, bytes]:
@@ -99,7 +99,7 @@ async def _attached(request: web.Request, execution: Execution) -> web.StreamRes
     response = web.StreamResponse(status=101, headers={"Connection": "Upgrade", "Upgrade": "tcp"})
     response.content_type = "application/vnd.docker.raw-stream"
     await response.prepare(request)
-    stdin, transport = Input(), request.transport
+    stdin, transport = ExecInput(), request.transport
     assert transport is not None
     if execution.stdin:
         parser: Any = stdin
@@ -109,7 +109,7 @@ async def _attached(request: web.Request, execution: Execution) -> web.StreamRes
     return response
 
 
-async def _run(target: Engine, execution: Execution, stdin: Input, write: Any) -> None:
+async def _run(target: Engine, execution: Execution, stdin: ExecInput, write: Any) -> None:
     def writer_for(stream: int) -> Any:
         async def send(data: bytes) -> None:
             write(data if execution.tty else frame(stream, data))
@@ -137,7 +137,7 @@ class DockerContainerContext(ContainerContext):
         return self.read_copied(path) or ContainerContext.file(self, path)
 
 
-def context_of(target: Engine, record: Container) -> ContainerContext:
+def context_of(target: Engine, record: DockerContainer) -> ContainerContext:
     """The environment of commands in a container."""
     host = str(record.body.get("Hostname") or record.id[:12])
     pod: Body = {"metadata": {"name": host, "namespace": ""}, "spec": {"hostname": host}}

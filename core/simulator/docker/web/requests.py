@@ -9,7 +9,7 @@ from aiohttp import web
 
 from core.simulator.docker.engine import Engine
 from core.simulator.docker.errors import EngineError
-from core.simulator.docker.records import Body, Container
+from core.simulator.docker.records import Body, DockerContainer
 
 ENGINE = web.AppKey("engine", Engine)
 
@@ -19,7 +19,7 @@ def engine(request: web.Request) -> Engine:
     return request.app[ENGINE]
 
 
-def container(request: web.Request) -> Container:
+def container(request: web.Request) -> DockerContainer:
     """The container in the path. Raises `EngineError` 404."""
     return engine(request).find(request.match_info["id"])
 

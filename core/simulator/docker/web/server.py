@@ -32,7 +32,7 @@ _PREFIX = "/{version:v1\\.[0-9]+}"
 RequestHandler = Callable[[web.Request], Awaitable[web.StreamResponse]]
 
 
-class Server:
+class EngineServer:
     """Serves an engine on a unix socket. `stop` also closes open connections."""
 
     def __init__(self, engine: Engine, socket: Path) -> None:

@@ -11,7 +11,7 @@ from aiohttp import web
 
 from core.simulator.docker.errors import EngineError
 from core.simulator.docker.output import follow_lines, read_lines
-from core.simulator.docker.records import Body, Container
+from core.simulator.docker.records import Body, DockerContainer
 from core.simulator.docker.web.requests import container, engine, json_response, query_flag, query_number
 
 _PERIOD = 1.0
@@ -59,7 +59,7 @@ async def stats(request: web.Request) -> web.StreamResponse:
     return response
 
 
-def statistics(target: Container, now: float, memory: int) -> Body:
+def statistics(target: DockerContainer, now: float, memory: int) -> Body:
     """CPU time, memory and traffic. They grow with a container's run time and are 0 while it is stopped."""
     age = max(0.0, now - target.last.started) if target.running else 0.0
     weight = 1 + int(target.id[:2], 16) % 7

@@ -13,12 +13,12 @@ from core.simulator.certificates import is_trusted
 from core.simulator.etcd import errors
 from core.simulator.etcd.cluster import EtcdCluster
 from core.simulator.etcd.errors import EtcdError, TimedOut
-from core.simulator.etcd.etcdctl.options import Options, UsageError
+from core.simulator.etcd.etcdctl.options import EtcdctlOptions, UsageError
 from core.simulator.etcd.keys import Range
 from core.simulator.etcd.member import Member
 
 
-class Files(Protocol):
+class ClientFiles(Protocol):
     """A machine's files."""
 
     def read(self, path: str) -> bytes | None:
@@ -28,7 +28,7 @@ class Files(Protocol):
         """Write a file."""
 
 
-class Machine(Protocol):
+class ClientMachine(Protocol):
     """The machine on which etcdctl runs."""
 
     @property
@@ -36,11 +36,11 @@ class Machine(Protocol):
         """The machine's address."""
 
     @property
-    def files(self) -> Files:
+    def files(self) -> ClientFiles:
         """The machine's files."""
 
 
-class World(Protocol):
+class ClientWorld(Protocol):
     """The world that contains the clusters."""
 
     @property
@@ -53,12 +53,12 @@ class World(Protocol):
 
 
 @dataclass(frozen=True, slots=True)
-class Client:
+class EtcdClient:
     """An etcdctl client with its certificate."""
 
-    world: World
-    machine: Machine
-    options: Options
+    world: ClientWorld
+    machine: ClientMachine
+    options: EtcdctlOptions
 
     @property
     def user(self) -> str:

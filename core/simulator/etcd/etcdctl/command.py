@@ -9,9 +9,9 @@ from collections.abc import Callable, Sequence
 
 from core.simulator.etcd.errors import EtcdError, TimedOut
 from core.simulator.etcd.etcdctl import contents, members, users
-from core.simulator.etcd.etcdctl.client import Client, Machine, World
-from core.simulator.etcd.etcdctl.options import Options, UsageError
-from core.simulator.etcd.etcdctl.printing import Output, Result
+from core.simulator.etcd.etcdctl.client import ClientMachine, ClientWorld, EtcdClient
+from core.simulator.etcd.etcdctl.options import EtcdctlOptions, UsageError
+from core.simulator.etcd.etcdctl.printing import EtcdctlOutput, Result
 
 WAIT_FACTOR = 0.1
 """The simulated fraction of etcdctl's real waiting time."""
@@ -47,25 +47,25 @@ _COMMANDS: dict[str, Callable[..., Result]] = {
 }
 
 
-async def etcdctl(world: World, machine: Machine, arguments: Sequence[str]) -> Output:
+async def etcdctl(world: ClientWorld, machine: ClientMachine, arguments: Sequence[str]) -> EtcdctlOutput:
     """Run etcdctl on a machine with these arguments, and wait as long as a timeout would take."""
     output = run_etcdctl(world, machine, arguments)
     await asyncio.sleep(output.took * WAIT_FACTOR * world.pace)
     return output
 
 
-def run_etcdctl(world: World, machine: Machine, arguments: Sequence[str]) -> Output:
+def run_etcdctl(world: ClientWorld, machine: ClientMachine, arguments: Sequence[str]) -> EtcdctlOutput:
     """Run etcdctl and return its output at once."""
     try:
-        options = Options.parse(arguments)
+        options = EtcdctlOptions.parse(arguments)
         command, positional = _command(options.words)
-        return _run(command, Client(world, machine, options), positional).render(options.format)
+        return _run(command, EtcdClient(world, machine, options), positional).render(options.format)
     except UsageError as mistake:
-        return Output(stderr=f"Error: {mistake}\n", status=mistake.status)
+        return EtcdctlOutput(stderr=f"Error: {mistake}\n", status=mistake.status)
     except TimedOut as error:
-        return Output(stderr=f"{_warning(error)}\nError: {error}\n", status=1, took=options.timeout)
+        return EtcdctlOutput(stderr=f"{_warning(error)}\nError: {error}\n", status=1, took=options.timeout)
     except EtcdError as error:
-        return Output(stderr=f"Error: {error}\n", status=1)
+        return EtcdctlOutput(stderr=f"Error: {error}\n", status=1)
 
 
 def _command(words: Sequence[str]) -> tuple[Callable[..., Result], Sequence[str]]:
@@ -76,7 +76,7 @@ def _command(words: Sequence[str]) -> tuple[Callable[..., Result], Sequence[str]
     raise UsageError(f"gondolier simulator: unknown command: etcdctl {' '.join(words)}", 127)
 
 
-def _run(command: Callable[..., Result], client: Client, positional: Sequence[str]) -> Result:
+def _run(command: Callable[..., Result], client: EtcdClient, positional: Sequence[str]) -> Result:
     try:
         inspect.signature(command).bind(client, *positional)
     except TypeError as error:

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from core.simulator.etcd import errors
 from core.simulator.etcd.cluster import EtcdCluster
 from core.simulator.etcd.errors import EtcdError
-from core.simulator.etcd.etcdctl.client import Client
-from core.simulator.etcd.etcdctl.options import Options
+from core.simulator.etcd.etcdctl.client import EtcdClient
+from core.simulator.etcd.etcdctl.options import EtcdctlOptions
 from core.simulator.etcd.etcdctl.printing import Result, header, pair_document, pair_fields
 from core.simulator.etcd.keys import Range
 from core.simulator.etcd.secrets import SECRETS, secret_pairs
@@ -17,7 +17,7 @@ NO_SPACE = 1
 """The number of the alarm NOSPACE (etcdserverpb.AlarmType)."""
 
 
-def compact(client: Client, revision: str) -> Result:
+def compact(client: EtcdClient, revision: str) -> Result:
     """`compact REVISION`."""
     etcd_cluster, _ = client.administer()
     if int(revision) <= etcd_cluster.compacted:
@@ -26,7 +26,7 @@ def compact(client: Client, revision: str) -> Result:
     return Result(f"compacted revision {revision}")
 
 
-def get(client: Client, key: str, end: str = "") -> Result:
+def get(client: EtcdClient, key: str, end: str = "") -> Result:
     """`get KEY [END] [--prefix]`."""
     key_range = _range(client.options, key, end)
     etcd_cluster, member = client.authorize(key_range, write=False)
@@ -54,7 +54,7 @@ def _objects_since(etcd_cluster: EtcdCluster, revision: int) -> Iterator[str]:
         yield "/".join(["/registry", resource.partition(".")[0], *filter(None, (namespace, name))])
 
 
-def put(client: Client, key: str, value: str) -> Result:
+def put(client: EtcdClient, key: str, value: str) -> Result:
     """`put KEY VALUE`."""
     etcd_cluster, member = client.authorize(Range(key), write=True)
     if any(kind == NO_SPACE for _, kind in etcd_cluster.alarms):
@@ -64,7 +64,7 @@ def put(client: Client, key: str, value: str) -> Result:
     return Result("OK", {"header": header(etcd_cluster, member)})
 
 
-def delete(client: Client, key: str, end: str = "") -> Result:
+def delete(client: EtcdClient, key: str, end: str = "") -> Result:
     """`del KEY [END] [--prefix]`."""
     key_range = _range(client.options, key, end)
     etcd_cluster, member = client.authorize(key_range, write=True)
@@ -73,7 +73,7 @@ def delete(client: Client, key: str, end: str = "") -> Result:
     return Result(str(deleted), {"header": header(etcd_cluster, member), "deleted": deleted})
 
 
-def _range(options: Options, key: str, end: str) -> Range:
+def _range(options: EtcdctlOptions, key: str, end: str) -> Range:
     if options.is_set("from-key"):
         return Range(key, "\0")
     return Range(key, end) if end else Range.of(key, prefix=options.is_set("prefix"))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from core.simulator.etcd import errors
 from core.simulator.etcd.cluster import EtcdCluster
 from core.simulator.etcd.errors import EtcdError, TimedOut
-from core.simulator.etcd.etcdctl.client import Client
+from core.simulator.etcd.etcdctl.client import EtcdClient
 from core.simulator.etcd.etcdctl.options import UsageError
 from core.simulator.etcd.etcdctl.printing import JSON, Result, document, header, member_document, member_line
 from core.simulator.etcd.member import Member
@@ -17,7 +17,7 @@ _SIZE = 20480
 """The size of a new database file in bytes."""
 
 
-def list_members(client: Client) -> Result:
+def list_members(client: EtcdClient) -> Result:
     """`member list`."""
     etcd_cluster, member = client.connect()
     members = [etcd_cluster.members[id] for id in sorted(etcd_cluster.members)]
@@ -26,7 +26,7 @@ def list_members(client: Client) -> Result:
     return Result("\n".join(map(member_line, members)), document)
 
 
-def add(client: Client, name: str) -> Result:
+def add(client: EtcdClient, name: str) -> Result:
     """`member add NAME --peer-urls=URL [--learner]`."""
     etcd_cluster, member = client.administer()
     peers = client.options.flags.get("peer-urls", "").split(",")
@@ -46,7 +46,7 @@ def add(client: Client, name: str) -> Result:
     return Result(text, {"header": header(etcd_cluster, member), "member": member_document(added)})
 
 
-def remove(client: Client, id: str) -> Result:
+def remove(client: EtcdClient, id: str) -> Result:
     """`member remove ID`."""
     etcd_cluster, member = client.administer()
     etcd_cluster.remove(member, _number(id))
@@ -55,14 +55,14 @@ def remove(client: Client, id: str) -> Result:
     )
 
 
-def update(client: Client, id: str) -> Result:
+def update(client: EtcdClient, id: str) -> Result:
     """`member update ID --peer-urls=URL`."""
     etcd_cluster, member = client.administer()
     etcd_cluster.update(_number(id), client.options.flags.get("peer-urls", "").split(","))
     return Result(f"Member {id:>16} updated in cluster {etcd_cluster.id:16x}", {"header": header(etcd_cluster, member)})
 
 
-def promote(client: Client, id: str) -> Result:
+def promote(client: EtcdClient, id: str) -> Result:
     """`member promote ID`."""
     etcd_cluster, member = client.administer()
     etcd_cluster.promote(member, _number(id))
@@ -71,7 +71,7 @@ def promote(client: Client, id: str) -> Result:
     )
 
 
-def move_leader(client: Client, id: str) -> Result:
+def move_leader(client: EtcdClient, id: str) -> Result:
     """`move-leader ID`, accepted only by the leader itself."""
     for endpoint in client.options.endpoints:
         etcd_cluster, member = client.dial(endpoint)
@@ -81,7 +81,7 @@ def move_leader(client: Client, id: str) -> Result:
     raise UsageError(f"no leader endpoint given at [{' '.join(client.options.endpoints)}]", 128)
 
 
-def health(client: Client) -> Result:
+def health(client: EtcdClient) -> Result:
     """`endpoint health`: whether the cluster can commit a proposal through each endpoint."""
     entries = [_health(client, endpoint) for endpoint in _endpoints(client)]
     lines = [_health_line(entry) for entry in entries]
@@ -94,7 +94,7 @@ def health(client: Client) -> Result:
     )
 
 
-def _health(client: Client, endpoint: str) -> JSON:
+def _health(client: EtcdClient, endpoint: str) -> JSON:
     try:
         etcd_cluster, member = client.dial(endpoint)
         if member.learner:
@@ -114,7 +114,7 @@ def _health_line(entry: JSON) -> str:
     return f"{entry['endpoint']} is unhealthy: failed to commit proposal: {entry['error']}"
 
 
-def status(client: Client) -> Result:
+def status(client: EtcdClient) -> Result:
     """`endpoint status`: the status that each endpoint reports."""
     entries, errors = [], []
     for endpoint in _endpoints(client):
@@ -155,7 +155,7 @@ def _status_line(entry: JSON) -> str:
     return ", ".join([*parts, str(report.get("isLearner", False)).lower(), *numbers, "".join(report.get("errors", []))])
 
 
-def alarms(client: Client) -> Result:
+def alarms(client: EtcdClient) -> Result:
     """`alarm list`."""
     etcd_cluster, member = client.administer()
     raised = sorted(etcd_cluster.alarms)
@@ -169,7 +169,7 @@ def _alarm_line(id: int, kind: int) -> str:
     return f"memberID:{id} alarm:{_ALARMS[kind]} "
 
 
-def disarm(client: Client) -> Result:
+def disarm(client: EtcdClient) -> Result:
     """`alarm disarm`: ends all alarms, and lists them."""
     etcd_cluster, _ = client.administer()
     lines = [_alarm_line(*alarm) for alarm in sorted(etcd_cluster.alarms)]
@@ -177,7 +177,7 @@ def disarm(client: Client) -> Result:
     return Result("\n".join(lines))
 
 
-def save_snapshot(client: Client, path: str) -> Result:
+def save_snapshot(client: EtcdClient, path: str) -> Result:
     """`snapshot save FILE`, which needs no quorum."""
     if len(client.options.endpoints) != 1:
         chosen = " ".join(client.options.endpoints)
@@ -188,7 +188,7 @@ def save_snapshot(client: Client, path: str) -> Result:
     return Result(f"Snapshot saved at {path}\nServer version 3.6.0")
 
 
-def defragment(client: Client) -> Result:
+def defragment(client: EtcdClient) -> Result:
     """`defrag`."""
     lines = []
     for endpoint in client.options.endpoints:
@@ -198,7 +198,7 @@ def defragment(client: Client) -> Result:
     return Result("\n".join(lines))
 
 
-def _endpoints(client: Client) -> list[str]:
+def _endpoints(client: EtcdClient) -> list[str]:
     if not client.options.is_set("cluster"):
         return client.options.endpoints
     etcd_cluster, _ = client.connect()

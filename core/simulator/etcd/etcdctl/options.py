@@ -34,14 +34,14 @@ class UsageError(Exception):
 
 
 @dataclass(frozen=True, slots=True)
-class Options:
+class EtcdctlOptions:
     """A parsed command line: `words` are the command and its arguments, `flags` maps flags to values."""
 
     words: tuple[str, ...]
     flags: dict[str, str]
 
     @classmethod
-    def parse(cls, arguments: Sequence[str]) -> Options:
+    def parse(cls, arguments: Sequence[str]) -> EtcdctlOptions:
         """Parse the arguments of `etcdctl`; the last value of a repeated flag counts. Raises `UsageError`."""
         words: list[str] = []
         flags: dict[str, str] = {}

@@ -16,7 +16,7 @@ JSON = dict[str, Any]
 
 
 @dataclass(frozen=True, slots=True)
-class Output:
+class EtcdctlOutput:
     """A finished command: its output, exit status and duration in seconds."""
 
     stdout: str = ""
@@ -35,14 +35,16 @@ class Result:
     errors: str = ""
     took: float = 0.0
 
-    def render(self, format: str) -> Output:
+    def render(self, format: str) -> EtcdctlOutput:
         """Print the result in one of etcdctl's formats."""
         outputs = {"simple": self.text, "json": json.dumps(self.document, separators=(",", ":")), "fields": self.fields}
         if format not in outputs:
-            return Output(stderr=f"gondolier simulator: etcdctl: unsupported output format {format!r}\n", status=127)
+            return EtcdctlOutput(
+                stderr=f"gondolier simulator: etcdctl: unsupported output format {format!r}\n", status=127
+            )
         text = outputs[format]
         stdout = f"{text}\n" if text and not text.endswith("\n") else text
-        return Output(stdout, self.errors, 1 if self.errors else 0, self.took)
+        return EtcdctlOutput(stdout, self.errors, 1 if self.errors else 0, self.took)
 
 
 def header(etcd_cluster: EtcdCluster, member: Member) -> JSON:

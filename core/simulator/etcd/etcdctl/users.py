@@ -5,49 +5,49 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import get_args
 
-from core.simulator.etcd.access import ROOT, Access, Kind, Permission
-from core.simulator.etcd.etcdctl.client import Client
+from core.simulator.etcd.access import ROOT, EtcdAccess, Kind, Permission
+from core.simulator.etcd.etcdctl.client import EtcdClient
 from core.simulator.etcd.etcdctl.options import UsageError
 from core.simulator.etcd.etcdctl.printing import Result, document
 from core.simulator.etcd.keys import Range, after_prefix
 
 
-def users(client: Client) -> Result:
+def users(client: EtcdClient) -> Result:
     """`user list`."""
     etcd_cluster, member = client.administer()
     names = sorted(etcd_cluster.access.users)
     return Result("\n".join(names), document(etcd_cluster, member, users=names))
 
 
-def user(client: Client, name: str) -> Result:
+def user(client: EtcdClient, name: str) -> Result:
     """`user get NAME`."""
     etcd_cluster, member = client.administer()
     roles = sorted(etcd_cluster.access.user(name))
     return Result(f"User: {name}\nRoles: {' '.join(roles)}", document(etcd_cluster, member, roles=roles))
 
 
-def add_user(client: Client, name: str) -> Result:
+def add_user(client: EtcdClient, name: str) -> Result:
     """`user add NAME --no-password`."""
     if not client.options.is_set("no-password"):
         raise UsageError("gondolier simulator: users are identified by certificates: use --no-password")
     return _change_access(client, f"User {name} created", lambda access: access.add_user(name))
 
 
-def grant_role(client: Client, name: str, role: str) -> Result:
+def grant_role(client: EtcdClient, name: str, role: str) -> Result:
     """`user grant-role NAME ROLE`."""
     return _change_access(
         client, f"Role {role} is granted to user {name}", lambda access: access.grant_role(name, role)
     )
 
 
-def roles(client: Client) -> Result:
+def roles(client: EtcdClient) -> Result:
     """`role list`."""
     etcd_cluster, member = client.administer()
     names = sorted(etcd_cluster.access.roles)
     return Result("\n".join(names), document(etcd_cluster, member, roles=names))
 
 
-def role(client: Client, name: str) -> Result:
+def role(client: EtcdClient, name: str) -> Result:
     """`role get NAME`."""
     etcd_cluster, member = client.administer()
     granted = etcd_cluster.access.role(name)
@@ -63,12 +63,12 @@ def role(client: Client, name: str) -> Result:
 _NUMBERS: dict[Kind, int] = {"read": 0, "write": 1, "readwrite": 2}
 
 
-def add_role(client: Client, name: str) -> Result:
+def add_role(client: EtcdClient, name: str) -> Result:
     """`role add NAME`."""
     return _change_access(client, f"Role {name} created", lambda access: access.add_role(name))
 
 
-def grant_permission(client: Client, name: str, kind: str, key: str, end: str = "") -> Result:
+def grant_permission(client: EtcdClient, name: str, kind: str, key: str, end: str = "") -> Result:
     """`role grant-permission [--prefix] ROLE KIND KEY [END]`."""
     permission_kind: Kind | None = next((candidate for candidate in get_args(Kind) if candidate == kind), None)
     if permission_kind is None:
@@ -78,17 +78,17 @@ def grant_permission(client: Client, name: str, kind: str, key: str, end: str = 
     return _change_access(client, f"Role {name} updated", lambda access: access.grant(name, permission))
 
 
-def enable(client: Client) -> Result:
+def enable(client: EtcdClient) -> Result:
     """`auth enable`."""
     return _change_access(client, "Authentication Enabled", lambda access: access.enable())
 
 
-def disable(client: Client) -> Result:
+def disable(client: EtcdClient) -> Result:
     """`auth disable`."""
     return _change_access(client, "Authentication Disabled", lambda access: access.disable())
 
 
-def status(client: Client) -> Result:
+def status(client: EtcdClient) -> Result:
     """`auth status`."""
     etcd_cluster, member = client.administer()
     access = etcd_cluster.access
@@ -96,7 +96,7 @@ def status(client: Client) -> Result:
     return Result(text, document(etcd_cluster, member, enabled=access.enabled, authRevision=access.revision))
 
 
-def _change_access(client: Client, text: str, change: Callable[[Access], None]) -> Result:
+def _change_access(client: EtcdClient, text: str, change: Callable[[EtcdAccess], None]) -> Result:
     etcd_cluster, member = client.administer()
     change(etcd_cluster.access)
     etcd_cluster.notify()

@@ -13,7 +13,7 @@ Ports = tuple[tuple[str, int, str], ...]
 
 
 @dataclass(frozen=True, slots=True)
-class Backend:
+class ServiceBackend:
     """A selected pod with an address. `ready` is True if it accepts new connections."""
 
     pod: PodRow
@@ -21,31 +21,31 @@ class Backend:
     ready: bool
 
 
-def backends(service: Object, pods: Sequence[PodRow]) -> list[Backend]:
+def backends(service: Object, pods: Sequence[PodRow]) -> list[ServiceBackend]:
     """The unfinished pods with an address, by name; terminating pods are not ready unless the Service says so."""
     include_unready = bool(service["spec"].get("publishNotReadyAddresses"))
     return [
-        Backend(pod, _resolve_ports(service, pod), include_unready or (pod.ready and not pod.terminating))
+        ServiceBackend(pod, _resolve_ports(service, pod), include_unready or (pod.ready and not pod.terminating))
         for pod in sorted(pods, key=lambda pod: pod.name)
         if pod.status.pod_ip and not pod.finished
     ]
 
 
-def by_ports(pod_backends: Sequence[Backend]) -> dict[Ports, list[Backend]]:
+def by_ports(pod_backends: Sequence[ServiceBackend]) -> dict[Ports, list[ServiceBackend]]:
     """Backends grouped by ports: the same port name may have different numbers in different pods."""
-    groups: dict[Ports, list[Backend]] = {}
+    groups: dict[Ports, list[ServiceBackend]] = {}
     for backend in pod_backends:
         groups.setdefault(backend.ports, []).append(backend)
     return groups
 
 
-def target(backend: Backend) -> Object:
+def target(backend: ServiceBackend) -> Object:
     """The endpoint's reference to its pod."""
     pod = backend.pod
     return {"kind": "Pod", "name": pod.name, "namespace": pod.metadata.namespace, "uid": pod.uid}
 
 
-def host_name(service: Object, backend: Backend) -> Mapping[str, str]:
+def host_name(service: Object, backend: ServiceBackend) -> Mapping[str, str]:
     """The pod's host name under the Service, if the pod requests one."""
     spec = backend.pod.spec
     named = spec.hostname and spec.subdomain == service["metadata"]["name"]

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from core.simulator.kubernetes.controllers.backends import Backend, Ports, backends, by_ports, host_name, target
+from core.simulator.kubernetes.controllers.backends import Ports, ServiceBackend, backends, by_ports, host_name, target
 from core.simulator.kubernetes.controllers.changes import Change, Create, Update
 from core.simulator.kubernetes.pods import PodRow
 from core.simulator.kubernetes.unstructured import Object, is_terminating, key_of, labels_of, new_object
@@ -29,7 +29,7 @@ def reconcile(service: Object, existing: Object | None, pods: Sequence[PodRow]) 
         yield Update("endpoints", existing | {"subsets": subsets})
 
 
-def _build_subset(service: Object, ports: Ports, group: Sequence[Backend]) -> Object:
+def _build_subset(service: Object, ports: Ports, group: Sequence[ServiceBackend]) -> Object:
     port_specs = [{"name": name, "port": number, "protocol": protocol} for name, number, protocol in ports]
     parts = {
         "addresses": [_build_address(service, backend) for backend in group if backend.ready],
@@ -39,6 +39,6 @@ def _build_subset(service: Object, ports: Ports, group: Sequence[Backend]) -> Ob
     return {name: part for name, part in parts.items() if part}
 
 
-def _build_address(service: Object, backend: Backend) -> Object:
+def _build_address(service: Object, backend: ServiceBackend) -> Object:
     pod = backend.pod
     return {"ip": pod.status.pod_ip, "nodeName": pod.node, "targetRef": target(backend), **host_name(service, backend)}

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from core.simulator.kubernetes.controllers.backends import Backend, Ports, backends, by_ports, host_name, target
+from core.simulator.kubernetes.controllers.backends import Ports, ServiceBackend, backends, by_ports, host_name, target
 from core.simulator.kubernetes.controllers.changes import Change, Create, Delete, Update
 from core.simulator.kubernetes.pods import PodRow
 from core.simulator.kubernetes.unstructured import (
@@ -58,12 +58,12 @@ def _build_contents(service: Object, pods: Sequence[PodRow]) -> Iterator[Object]
         yield {"endpoints": [], "ports": []}
 
 
-def _build_content(service: Object, ports: Ports, group: Sequence[Backend]) -> Object:
+def _build_content(service: Object, ports: Ports, group: Sequence[ServiceBackend]) -> Object:
     port_specs = [{"name": name, "port": number, "protocol": protocol} for name, number, protocol in ports]
     return {"endpoints": [_build_endpoint(service, backend) for backend in group], "ports": port_specs}
 
 
-def _build_endpoint(service: Object, backend: Backend) -> Object:
+def _build_endpoint(service: Object, backend: ServiceBackend) -> Object:
     pod = backend.pod
     conditions = {"ready": backend.ready, "serving": backend.ready or pod.ready, "terminating": pod.terminating}
     return {

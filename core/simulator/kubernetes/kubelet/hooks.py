@@ -15,7 +15,7 @@ from core.simulator.kubernetes.hooks import LogOptions, Streams, stream_output
 from core.simulator.kubernetes.kubelet import images
 from core.simulator.kubernetes.kubelet.fleet import Fleet
 from core.simulator.kubernetes.kubelet.lifecycle import spec_of
-from core.simulator.kubernetes.kubelet.listeners import Pod
+from core.simulator.kubernetes.kubelet.listeners import ListeningPod
 from core.simulator.kubernetes.kubelet.log import RunLog
 from core.simulator.kubernetes.kubelet.log_style import LogStyle, log_style_of
 from core.simulator.kubernetes.kubelet.one_off import converse, is_one_off, reads_input
@@ -88,7 +88,7 @@ class KubeletHooks:
     async def connect(self, pod: Object, port: int) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
         """Connect to a port of the pod. Raises OSError if nothing listens on it."""
         self._find_run(pod)
-        served = msgspec.convert(pod, Pod).at(port)
+        served = msgspec.convert(pod, ListeningPod).at(port)
         if served is None:
             raise ConnectionRefusedError(f"connect(5, AF=2 127.0.0.1:{port}, 16): Connection refused")
         client_end, server_end = socket.socketpair()

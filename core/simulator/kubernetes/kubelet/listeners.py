@@ -8,7 +8,7 @@ from core.simulator.applications import Application
 from core.simulator.kubernetes.kubelet.images import behaviour
 
 
-class Metadata(msgspec.Struct):
+class ListenerMetadata(msgspec.Struct):
     """An object's name and namespace."""
 
     name: str
@@ -22,7 +22,7 @@ class ContainerPort(msgspec.Struct, rename="camel"):
     protocol: str = "TCP"
 
 
-class Container(msgspec.Struct):
+class ListeningContainer(msgspec.Struct):
     """A container of a pod."""
 
     name: str
@@ -37,25 +37,25 @@ class Container(msgspec.Struct):
         return protocol == "TCP" and (port in image_ports or not (image_ports or self.ports))
 
 
-class PodSpec(msgspec.Struct):
+class ListenerSpec(msgspec.Struct):
     """A pod's containers."""
 
-    containers: list[Container]
+    containers: list[ListeningContainer]
 
 
-class PodStatus(msgspec.Struct):
+class ListenerStatus(msgspec.Struct):
     """A pod's address and phase."""
 
     pod_ip: str = msgspec.field(default="", name="podIP")
     phase: str = ""
 
 
-class Pod(msgspec.Struct):
+class ListeningPod(msgspec.Struct):
     """A pod."""
 
-    metadata: Metadata
-    spec: PodSpec
-    status: PodStatus = msgspec.field(default_factory=PodStatus)
+    metadata: ListenerMetadata
+    spec: ListenerSpec
+    status: ListenerStatus = msgspec.field(default_factory=ListenerStatus)
 
     def at(self, port: int, protocol: str = "TCP") -> Application | None:
         """The container that listens on a port, because it declares it, its image uses it, or no port is known."""

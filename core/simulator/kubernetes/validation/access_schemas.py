@@ -11,7 +11,7 @@ from core.simulator.kubernetes.validation.pod_schemas import AnyObject, Conditio
 from core.simulator.kubernetes.validation.workload_schemas import LabelSelector
 
 
-class Rule(Schema):
+class RuleSchema(Schema):
     """A rule of a role."""
 
     verbs: list[str]
@@ -31,7 +31,7 @@ class Role(Schema):
     """A Role or ClusterRole."""
 
     metadata: Metadata
-    rules: list[Rule] | None = None
+    rules: list[RuleSchema] | None = None
     aggregation_rule: Aggregation | None = None
 
 
@@ -43,7 +43,7 @@ class RoleReference(Schema):
     api_group: str = ""
 
 
-class Subject(Schema):
+class SubjectSchema(Schema):
     """A user, group or service account in a binding."""
 
     kind: str
@@ -57,7 +57,7 @@ class Binding(Schema):
 
     metadata: Metadata
     role_ref: RoleReference
-    subjects: list[Subject] | None = None
+    subjects: list[SubjectSchema] | None = None
 
 
 class SigningStatus(Schema):

@@ -89,7 +89,7 @@ class StorageSpec(Schema):
     claim_ref: Reference | None = None
 
 
-class Storage(Schema):
+class StorageSchema(Schema):
     """A PersistentVolume or its claim."""
 
     metadata: Metadata
@@ -130,7 +130,7 @@ class Series(Schema):
     last_observed_time: str = ""
 
 
-class Event(Schema):
+class EventSchema(Schema):
     """An event."""
 
     metadata: Metadata
@@ -190,7 +190,7 @@ class ConditionedStatus(Schema):
     conditions: list[Condition] | None = None
 
 
-class Definition(Schema):
+class DefinitionSchema(Schema):
     """A CustomResourceDefinition."""
 
     metadata: Metadata
@@ -198,7 +198,7 @@ class Definition(Schema):
     status: ConditionedStatus | None = None
 
 
-class Hooks(Schema):
+class HooksSchema(Schema):
     """A webhook configuration."""
 
     metadata: Metadata

@@ -45,7 +45,7 @@ class BalancedStatus(Schema):
     load_balancer: Balancer | None = None
 
 
-class Service(Schema):
+class ServiceSchema(Schema):
     """A Service."""
 
     metadata: Metadata

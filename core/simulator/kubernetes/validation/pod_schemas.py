@@ -76,7 +76,7 @@ class Variable(Schema):
     value_from: dict[str, AnyObject] | None = None
 
 
-class Mount(Schema):
+class MountSchema(Schema):
     """A volume mount."""
 
     name: str = ""
@@ -112,7 +112,7 @@ class Resources(Schema):
     limits: Quantities | None = None
 
 
-class Container(Schema):
+class ContainerSchema(Schema):
     """A container."""
 
     name: str = ""
@@ -124,7 +124,7 @@ class Container(Schema):
     env_from: list[AnyObject] | None = None
     ports: list[Port] | None = None
     resources: Resources | None = None
-    volume_mounts: list[Mount] | None = None
+    volume_mounts: list[MountSchema] | None = None
     liveness_probe: Probe | None = None
     readiness_probe: Probe | None = None
     startup_probe: Probe | None = None
@@ -166,8 +166,8 @@ class Volume(Schema):
 class PodSpec(Schema):
     """A pod's spec."""
 
-    containers: list[Container] | None = None
-    init_containers: list[Container] | None = None
+    containers: list[ContainerSchema] | None = None
+    init_containers: list[ContainerSchema] | None = None
     volumes: list[Volume] | None = None
     node_name: str = ""
     node_selector: StringMap | None = None
@@ -191,7 +191,7 @@ class PodSpec(Schema):
     subdomain: str = ""
 
 
-class Ended(Schema):
+class EndedSchema(Schema):
     """The state of a terminated container."""
 
     exit_code: int = 0
@@ -214,7 +214,7 @@ class State(Schema):
 
     waiting: Waiting | None = None
     running: AnyObject | None = None
-    terminated: Ended | None = None
+    terminated: EndedSchema | None = None
 
 
 class ContainerStatus(Schema):

@@ -12,16 +12,22 @@ from core.simulator.kubernetes.validation.access_schemas import Binding, Role, S
 from core.simulator.kubernetes.validation.cluster_schemas import (
     ConfigMap,
     Custom,
-    Definition,
-    Event,
-    Hooks,
+    DefinitionSchema,
+    EventSchema,
+    HooksSchema,
     Namespace,
     Node,
     Plain,
     Secret,
-    Storage,
+    StorageSchema,
 )
-from core.simulator.kubernetes.validation.network_schemas import Endpoints, EndpointSlice, Ingress, Policy, Service
+from core.simulator.kubernetes.validation.network_schemas import (
+    Endpoints,
+    EndpointSlice,
+    Ingress,
+    Policy,
+    ServiceSchema,
+)
 from core.simulator.kubernetes.validation.pod_schemas import Pod, Schema
 from core.simulator.kubernetes.validation.workload_schemas import Budget, CronJob, Job, Replication, Workload
 
@@ -31,20 +37,20 @@ _SCHEMAS: dict[str, type[Schema]] = {
     "clusterroles.rbac.authorization.k8s.io": Role,
     "configmaps": ConfigMap,
     "cronjobs.batch": CronJob,
-    "customresourcedefinitions.apiextensions.k8s.io": Definition,
+    "customresourcedefinitions.apiextensions.k8s.io": DefinitionSchema,
     "daemonsets.apps": Workload,
     "deployments.apps": Workload,
     "endpoints": Endpoints,
     "endpointslices.discovery.k8s.io": EndpointSlice,
-    "events": Event,
+    "events": EventSchema,
     "ingresses.networking.k8s.io": Ingress,
     "jobs.batch": Job,
-    "mutatingwebhookconfigurations.admissionregistration.k8s.io": Hooks,
+    "mutatingwebhookconfigurations.admissionregistration.k8s.io": HooksSchema,
     "namespaces": Namespace,
     "networkpolicies.networking.k8s.io": Policy,
     "nodes": Node,
-    "persistentvolumeclaims": Storage,
-    "persistentvolumes": Storage,
+    "persistentvolumeclaims": StorageSchema,
+    "persistentvolumes": StorageSchema,
     "poddisruptionbudgets.policy": Budget,
     "pods": Pod,
     "replicasets.apps": Workload,
@@ -52,9 +58,9 @@ _SCHEMAS: dict[str, type[Schema]] = {
     "rolebindings.rbac.authorization.k8s.io": Binding,
     "roles.rbac.authorization.k8s.io": Role,
     "secrets": Secret,
-    "services": Service,
+    "services": ServiceSchema,
     "statefulsets.apps": Workload,
-    "validatingwebhookconfigurations.admissionregistration.k8s.io": Hooks,
+    "validatingwebhookconfigurations.admissionregistration.k8s.io": HooksSchema,
 }
 
 

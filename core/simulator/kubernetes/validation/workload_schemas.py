@@ -171,7 +171,7 @@ class BudgetSpec(Schema):
     max_unavailable: IntOrString | None = None
 
 
-class BudgetStatus(Schema):
+class BudgetStatusSchema(Schema):
     """A PodDisruptionBudget's status."""
 
     disruptions_allowed: int = 0
@@ -186,4 +186,4 @@ class Budget(Schema):
 
     metadata: Metadata
     spec: BudgetSpec
-    status: BudgetStatus | None = None
+    status: BudgetStatusSchema | None = None

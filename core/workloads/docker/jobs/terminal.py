@@ -20,7 +20,7 @@ from core.workloads.jobs.terminal import exit_status
 _CHUNK = 64 * 1024
 
 
-class RunTerminal:
+class ContainerRunTerminal:
     """Implements `Terminal`; writing no bytes ends the input."""
 
     def __init__(
@@ -68,7 +68,7 @@ class RunTerminal:
 @asynccontextmanager
 async def attached(
     runs: Runs, container: str, launch: Launch, ending: asyncio.Future[Run]
-) -> AsyncIterator[RunTerminal]:
+) -> AsyncIterator[ContainerRunTerminal]:
     """Attach to a run, and only then start it, so that no output is lost. `ending` is awaited here, or cancelled."""
     try:
         reader, writer = await asyncio.open_unix_connection(runs.socket)
@@ -77,7 +77,7 @@ async def attached(
             await runs.start(container)
             if ((await runs.shown(container)) or {}).get("State", {}).get("Error"):
                 exit_status(await ending)
-            yield RunTerminal(runs, container, (reader, writer), launch, ending)
+            yield ContainerRunTerminal(runs, container, (reader, writer), launch, ending)
     finally:
         ending.cancel()
         await asyncio.gather(ending, return_exceptions=True)

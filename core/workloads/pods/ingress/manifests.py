@@ -39,7 +39,7 @@ class Ingress:
 
 
 @dataclass(frozen=True, slots=True)
-class Target:
+class IngressTarget:
     """An application's Service, with its number for each of the container's TCP ports."""
 
     service: str
@@ -63,7 +63,7 @@ def ingress_name(pod: str, application: str, port: ApplicationPort, host: str) -
     return f"{base}.{port.port}" if port.annotations else base
 
 
-def ingresses(pod: str, application: Application, target: Target, serving: Serving) -> Iterator[Ingress]:
+def ingresses(pod: str, application: Application, target: IngressTarget, serving: Serving) -> Iterator[Ingress]:
     """The Ingresses of an application; its Service is the `target`."""
     groups: dict[str, list[tuple[ApplicationPort, str]]] = {}
     for port in application.ports:
@@ -73,7 +73,7 @@ def ingresses(pod: str, application: Application, target: Target, serving: Servi
         yield Ingress(name, _spec(members, target, serving), _annotations(*members[0], serving))
 
 
-def _spec(members: Sequence[tuple[ApplicationPort, str]], target: Target, serving: Serving) -> dict[str, Any]:
+def _spec(members: Sequence[tuple[ApplicationPort, str]], target: IngressTarget, serving: Serving) -> dict[str, Any]:
     port, host = members[0]
     spec: dict[str, Any] = {"rules": [_rule(*member, target) for member in members]}
     if serving.own_certificates or is_left_to_cert_manager(port):
@@ -83,7 +83,7 @@ def _spec(members: Sequence[tuple[ApplicationPort, str]], target: Target, servin
     return spec | ({"ingressClassName": NGINX_CLASS} if is_for_nginx else {})
 
 
-def _rule(port: ApplicationPort, host: str, target: Target) -> dict[str, Any]:
+def _rule(port: ApplicationPort, host: str, target: IngressTarget) -> dict[str, Any]:
     prefixes = ("/",) if host in port.redirected else port.paths
     paths = [{"path": prefix, "pathType": "Prefix", "backend": target.backend(port)} for prefix in prefixes]
     return {"host": host, "http": {"paths": paths}}

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from aiohttp import ClientWebSocketResponse
 
 
-class RunTerminal:
+class PodRunTerminal:
     """Implements `Terminal`; writing no bytes ends the input. Without a TTY, the output is the pod's log."""
 
     def __init__(
@@ -91,7 +91,7 @@ def without_overlap(logged: bytes, data: bytes) -> bytes:
 @asynccontextmanager
 async def attached(
     cluster: Cluster, pod: PodRow | None, launch: Launch, ending: Callable[[], Awaitable[Run]]
-) -> AsyncIterator[RunTerminal]:
+) -> AsyncIterator[PodRunTerminal]:
     """The terminal of a run whose program has started, or which has ended."""
     status = pod and pod.status.of_container(launch.application)
     if not (pod and status and status.container_id):
@@ -99,7 +99,9 @@ async def attached(
         raise Trouble(f"{run.name} {run.outcome}")
     async with AsyncExitStack() as stack:
         socket = await _attach(cluster, pod, launch, stack) if launch.is_command and status.state.running else None
-        yield RunTerminal(cluster, paths.pod(pod.metadata.namespace, pod.metadata.name, "log"), socket, launch, ending)
+        yield PodRunTerminal(
+            cluster, paths.pod(pod.metadata.namespace, pod.metadata.name, "log"), socket, launch, ending
+        )
 
 
 async def _attach(
