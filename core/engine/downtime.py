@@ -42,10 +42,7 @@ class Downtime:
 
 def summarized(downtimes: Sequence[Downtime], most_unharmed: int = 3) -> list[Downtime]:
     """The downtimes to show: the worst first, and many without harm as one."""
-    harmed = sorted(
-        (downtime for downtime in downtimes if downtime.is_harmed),
-        key=lambda downtime: (downtime.answers, -downtime.failed),
-    )
+    harmed = sorted((each for each in downtimes if each.is_harmed), key=lambda each: (each.answers, -each.failed))
     others = [downtime for downtime in downtimes if not downtime.is_harmed]
     if len(others) > most_unharmed:
         name = f"{len(others)} other ports" if harmed else f"{len(others)} ports"

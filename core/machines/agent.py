@@ -96,5 +96,5 @@ async def _location(connection: Connection, may_install: bool) -> str:
     return TEMPORARY
 
 
-def _log(text: str, *_: object) -> None:
+def _log(text: str, level: str = "info") -> None:
     logging.getLogger(__name__).info("%s", text)

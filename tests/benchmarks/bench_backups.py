@@ -22,7 +22,7 @@ from statistics import median
 
 from core.agent.backups.machine import BackupMachine
 from core.agent.backups.settings import FOLDER, BackupSettings, Repository
-from core.agent.backups.sources import Found, Source
+from core.agent.backups.sources import Source, Volumes
 from tests.benchmarks.calibration import calibrate
 
 MB, MEMORY, PASSWORD, ROUNDS = 10**6, 2 << 30, "benchmark", 3
@@ -33,8 +33,8 @@ IS_V2 = (GROUPS / "cgroup.controllers").exists()
 class Host(BackupMachine):
     """Its one volume is `root/data`."""
 
-    def volumes(self) -> Found:
-        return Found([Source("volume", "data", str(self._root / "data"))])
+    def volumes(self) -> Volumes:
+        return Volumes([Source("volume", "data", str(self._root / "data"))])
 
 
 def save_here(root: Path) -> None:

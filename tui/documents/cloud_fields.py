@@ -27,7 +27,6 @@ _QUOTAS: Mapping[str, tuple[str, ...]] = {
 }
 """The quotas that are relevant to each field."""
 
-_GIB = 1024**3
 _BAR_WIDTH = 20
 
 

@@ -9,7 +9,7 @@ from textual.binding import Binding, BindingType
 from textual.message import Message
 
 from core.progress.run_view import RunView, StepView
-from tui.runs.stage_rows import StageViewRow, stage_rows
+from tui.runs.stage_rows import RunLine, stage_rows
 from tui.runs.summary import Surroundings, summary_rows
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.line_list import LineList
@@ -38,12 +38,12 @@ class StageLines(LineList):
         self._run: RunView | None = None
         self.surroundings = Surroundings("")
         self._opened: set[str] = set()
-        self._rows: Sequence[StageViewRow] = ()
+        self._rows: Sequence[RunLine] = ()
 
     @property
-    def selected(self) -> StageViewRow:
+    def selected(self) -> RunLine:
         """The line with the cursor."""
-        return self._rows[self.cursor] if self.cursor < len(self._rows) else StageViewRow(())
+        return self._rows[self.cursor] if self.cursor < len(self._rows) else RunLine(())
 
     def show_run(self, run: RunView | None, surroundings: Surroundings) -> None:
         """Show another run, with all stages collapsed."""

@@ -18,7 +18,7 @@ _MAX_SUBJECT_WIDTH = 24
 
 
 @dataclass(frozen=True, slots=True)
-class StageViewRow:
+class RunLine:
     """A line with what it stands for; `key` stays the same while the run changes."""
 
     line: Line
@@ -28,14 +28,14 @@ class StageViewRow:
     url: str = ""
 
 
-def stage_rows(run: RunView, opened: Collection[str], now: float, glyphs: Glyphs) -> Iterator[StageViewRow]:
+def stage_rows(run: RunView, opened: Collection[str], now: float, glyphs: Glyphs) -> Iterator[RunLine]:
     """A line for each stage, followed by its steps if it is open; stages that had nothing to do are left out."""
     stages = {stage: steps for stage, steps in run.stages.items() if stage in opened or not all(map(_was_idle, steps))}
     if run.stages and not stages:
-        yield StageViewRow((Span("  "), glyphs.mark("ready"), Span(" nothing had to change")))
+        yield RunLine((Span("  "), glyphs.mark("ready"), Span(" nothing had to change")))
     for stage, steps in stages.items():
         arrow = Span(f"{glyphs.opened if stage in opened else glyphs.closed} ", "dim")
-        yield StageViewRow((arrow, *_stage_line(stage_progress(run, stage, now), glyphs)), stage, stage)
+        yield RunLine((arrow, *_stage_line(stage_progress(run, stage, now), glyphs)), stage, stage)
         if stage in opened:
             yield from _step_rows(steps, now, glyphs)
 
@@ -54,7 +54,7 @@ def _stage_line(stage: StageProgress, glyphs: Glyphs) -> Line:
     )
 
 
-def _step_rows(steps: Sequence[StepView], now: float, glyphs: Glyphs) -> Iterator[StageViewRow]:
+def _step_rows(steps: Sequence[StepView], now: float, glyphs: Glyphs) -> Iterator[RunLine]:
     subject_width = min(max(len(step.subject) for step in steps), _MAX_SUBJECT_WIDTH)
     name_width = max(len(step.kind.name) for step in steps)
     for step in sorted(steps, key=lambda step: natural_key(step.subject)):
@@ -65,7 +65,7 @@ def _step_rows(steps: Sequence[StepView], now: float, glyphs: Glyphs) -> Iterato
             Span(f"  {step.kind.name:<{name_width}}"),
             Span(f"  {_result(step, now)}".rstrip(), "dim" if step.state == "ready" else TONE_OF[step.state]),
         )
-        yield StageViewRow(line, step.id, step.kind.stage, step)
+        yield RunLine(line, step.id, step.kind.stage, step)
 
 
 def _result(step: StepView, now: float) -> str:

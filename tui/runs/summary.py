@@ -12,7 +12,7 @@ from core.api.status import EndpointStatus, strip_name
 from core.progress.addresses import owner_of, widest_endpoints
 from core.progress.request_strips import Stretch
 from core.progress.run_view import RunView, StepView, downtime_state
-from tui.runs.stage_rows import StageViewRow
+from tui.runs.stage_rows import RunLine
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.text import EMPTY, Line, Link, Span, Tone, format_count, wrap_text
 
@@ -44,7 +44,7 @@ class Surroundings:
         return self.keys.get(binding, default).partition(",")[0].strip()
 
 
-def summary_rows(run: RunView, around: Surroundings, width: int, now: float, glyphs: Glyphs) -> list[StageViewRow]:
+def summary_rows(run: RunView, around: Surroundings, width: int, now: float, glyphs: Glyphs) -> list[RunLine]:
     """The sections that have lines, each after an empty line."""
     sections = {"Failed": _failures(run, width, glyphs), "Visitors": _downtimes(run, width, glyphs)}
     if run.running:
@@ -60,11 +60,11 @@ def web_addresses(endpoints: Sequence[EndpointStatus]) -> dict[str, str]:
     return {endpoint.url: owner_of(endpoint) for endpoint in widest_endpoints(endpoints) if endpoint.url}
 
 
-def _section(title: str, rows: Sequence[StageViewRow]) -> list[StageViewRow]:
-    return [StageViewRow(EMPTY), StageViewRow((Span(title, "title"),), title), *rows] if rows else []
+def _section(title: str, rows: Sequence[RunLine]) -> list[RunLine]:
+    return [RunLine(EMPTY), RunLine((Span(title, "title"),), title), *rows] if rows else []
 
 
-def _waiting(run: RunView, width: int, now: float, glyphs: Glyphs) -> Iterator[StageViewRow]:
+def _waiting(run: RunView, width: int, now: float, glyphs: Glyphs) -> Iterator[RunLine]:
     steps = run.awaited(now)
     for step in steps[:_MOST_STEPS]:
         usual = f", usually {format_duration(step.estimate)}" if (step.estimate or 0) >= 1 else ""
@@ -72,32 +72,29 @@ def _waiting(run: RunView, width: int, now: float, glyphs: Glyphs) -> Iterator[S
         yield from _step_rows(step, time, "dim", width, glyphs)
     yield from _rest(steps)
     if idle := run.idle_reason:
-        yield from (StageViewRow(line) for line in wrap_text((Span("  "),), glyphs.fold(idle), width, "dim"))
+        yield from (RunLine(line) for line in wrap_text((Span("  "),), glyphs.fold(idle), width, "dim"))
 
 
-def _failures(run: RunView, width: int, glyphs: Glyphs) -> Iterator[StageViewRow]:
+def _failures(run: RunView, width: int, glyphs: Glyphs) -> Iterator[RunLine]:
     failed = run.failed
     for step in failed[:_MOST_STEPS]:
         yield from _step_rows(step, EMPTY, "bad", width, glyphs)
     yield from _rest(failed)
     if run.trouble:
-        yield from map(
-            StageViewRow, wrap_text((glyphs.mark("failed"), Span(" ")), glyphs.fold(run.trouble), width, "bad")
-        )
+        yield from map(RunLine, wrap_text((glyphs.mark("failed"), Span(" ")), glyphs.fold(run.trouble), width, "bad"))
 
 
-def _downtimes(run: RunView, width: int, glyphs: Glyphs) -> Iterator[StageViewRow]:
+def _downtimes(run: RunView, width: int, glyphs: Glyphs) -> Iterator[RunLine]:
     # Below many stages, the room is needed for what the run waits for.
     downtimes = summarized(run.downtimes, 1) if run.running and len(run.stages) > _MANY_STAGES else run.downtimes
     for downtime in downtimes[:_MOST_STEPS]:
         yield from map(
-            StageViewRow,
-            wrap_text((glyphs.mark(downtime_state(downtime)), Span(" ")), glyphs.fold(downtime.text), width),
+            RunLine, wrap_text((glyphs.mark(downtime_state(downtime)), Span(" ")), glyphs.fold(downtime.text), width)
         )
         if strip := run.strips.strip(downtime, min(width - _STRIP_MARGIN, _STRIP_WIDTH)):
-            yield StageViewRow((Span("  "), *_strip_spans(strip, glyphs)))
+            yield RunLine((Span("  "), *_strip_spans(strip, glyphs)))
     if len(downtimes) > _MOST_STEPS:
-        yield StageViewRow((Span(f"  and {len(downtimes) - _MOST_STEPS} more in the report", "dim"),))
+        yield RunLine((Span(f"  and {len(downtimes) - _MOST_STEPS} more in the report", "dim"),))
 
 
 def _strip_spans(strip: Sequence[Stretch], glyphs: Glyphs) -> Iterator[Span]:
@@ -107,29 +104,29 @@ def _strip_spans(strip: Sequence[Stretch], glyphs: Glyphs) -> Iterator[Span]:
         yield Span(marks[stretch].text * len([*cells]), marks[stretch].tone)
 
 
-def _step_rows(step: StepView, after: Line, tone: Tone, width: int, glyphs: Glyphs) -> Iterator[StageViewRow]:
+def _step_rows(step: StepView, after: Line, tone: Tone, width: int, glyphs: Glyphs) -> Iterator[RunLine]:
     name = (Span(f" {step.subject}", "strong"), Span(f"  {step.kind.stage}: {step.kind.name}"))
     lines = [(glyphs.mark(step.state), *name, *after)]
     if step.reason:
         lines += wrap_text((Span("    "),), glyphs.fold(strip_name(step.target, step.reason)), width, tone)
-    return (StageViewRow(line, f"{step.id} {number}", step=step) for number, line in enumerate(lines))
+    return (RunLine(line, f"{step.id} {number}", step=step) for number, line in enumerate(lines))
 
 
-def _rest(steps: Sequence[StepView]) -> Iterator[StageViewRow]:
+def _rest(steps: Sequence[StepView]) -> Iterator[RunLine]:
     if len(steps) > _MOST_STEPS:
-        yield StageViewRow((Span(f"  and {format_count(len(steps) - _MOST_STEPS, 'more step')}", "dim"),))
+        yield RunLine((Span(f"  and {format_count(len(steps) - _MOST_STEPS, 'more step')}", "dim"),))
 
 
-def _addresses(endpoints: Sequence[EndpointStatus]) -> Iterator[StageViewRow]:
+def _addresses(endpoints: Sequence[EndpointStatus]) -> Iterator[RunLine]:
     widest = widest_endpoints(endpoints)
     owner_width = max((len(owner_of(endpoint)) for endpoint in widest), default=0)
     for endpoint in widest:
         address = Link(endpoint.url) if endpoint.url else Span(f"{endpoint.place}/{endpoint.protocol}")
         line = (Span(f"  {owner_of(endpoint):<{owner_width}}  ", "strong"), address, Span(f"  {endpoint.scope}", "dim"))
-        yield StageViewRow(line, f"{owner_of(endpoint)} {address.text}", url=endpoint.url)
+        yield RunLine(line, f"{owner_of(endpoint)} {address.text}", url=endpoint.url)
 
 
-def _advice(run: RunView, around: Surroundings) -> Iterator[StageViewRow]:
+def _advice(run: RunView, around: Surroundings) -> Iterator[RunLine]:
     """Keys and commands with what they do; an empty key stands for a sentence."""
     pairs: list[tuple[str, str]] = []
     if run.failed:
@@ -139,7 +136,7 @@ def _advice(run: RunView, around: Surroundings) -> Iterator[StageViewRow]:
     if around.latest:
         pairs += _after_success(run, around) if run.state == "succeeded" else [_repetition(run, around)]
     for key, text in pairs:
-        yield StageViewRow((Span(f"  {key}  " if key else "  ", "key"), Span(text)), text)
+        yield RunLine((Span(f"  {key}  " if key else "  ", "key"), Span(text)), text)
 
 
 def _after_success(run: RunView, around: Surroundings) -> Iterator[tuple[str, str]]:

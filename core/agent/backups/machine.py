@@ -15,7 +15,7 @@ from core.agent.backups.restic import Restic
 from core.agent.backups.saving import Saver
 from core.agent.backups.service import Outcome
 from core.agent.backups.settings import FOLDER, RESTIC, BackupSettings
-from core.agent.backups.sources import Found, docker_volumes, host_paths
+from core.agent.backups.sources import Volumes, docker_volumes, host_paths
 from core.agent.common.files import age_of, read_file, write_file
 from core.agent.common.kubernetes import open_api
 from core.agent.rehearsals.result import Rehearsal
@@ -65,12 +65,12 @@ class BackupMachine:
         self._writer.prepare()
 
     def save(self, time: int, is_disturbed: Callable[[], bool]) -> Outcome:
-        found = self.volumes()
-        found.sources += host_paths(self._settings)
-        found.omitted |= self._settings.anonymous
-        return self.saver.save(time, found, is_disturbed)
+        present = self.volumes()
+        present.sources += host_paths(self._settings)
+        present.omitted |= self._settings.anonymous
+        return self.saver.save(time, present, is_disturbed)
 
-    def volumes(self) -> Found:
+    def volumes(self) -> Volumes:
         return self._node.claims() if self._node else docker_volumes(self._settings)
 
     def snapshots(self) -> list[tuple[Part, bool]]:

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from core.agent.backups.parts import SavedEtcd
 from core.agent.backups.settings import ANNOTATION
-from core.agent.backups.sources import Found, Source
+from core.agent.backups.sources import Source, Volumes
 from core.agent.common.files import write_file
 from core.agent.common.kubernetes import KUBELET, Api, claims_of, open_api, pods_on, replica_of
 from core.agent.common.records import JSON
@@ -37,9 +37,9 @@ class Node:
     def publish(self, status: str) -> None:
         self._connect(KUBELET).patch(f"/api/v1/nodes/{self._name}", {"metadata": {"annotations": {ANNOTATION: status}}})
 
-    def claims(self) -> Found:
+    def claims(self) -> Volumes:
         """Every directory of a claim, also if no pod uses it; which copy is the real one is decided when it is read."""
-        names, sets, found = dict[str, list[str]](), dict[str, str](), Found()
+        names, sets, present = dict[str, list[str]](), dict[str, str](), Volumes()
         with suppress(FileNotFoundError, ValueError):
             names = json.loads(self._memory.read_text(encoding="utf-8"))
         with suppress(OSError):
@@ -50,14 +50,14 @@ class Node:
                 else:
                     driver = volume["spec"].get("csi", {}).get("driver")
                     reason = f"its data is with {driver}" if driver else "Gondolier did not create its volume"
-                    found.omitted[_claim(volume)] = reason
+                    present.omitted[_claim(volume)] = reason
         for path in self.directories():
             claim, persistent_volume = names.get(str(path)) or _usual_names(path)
             source = Source("claim", claim, str(path), persistent_volume, _stamp(path), sets.get(str(path), ""))
-            found.sources.append(source)
-        names = {source.directory: [source.name, source.persistent_volume] for source in found.sources}
+            present.sources.append(source)
+        names = {source.directory: [source.name, source.persistent_volume] for source in present.sources}
         write_file(self._memory, json.dumps(names))
-        return found
+        return present
 
     def directories(self) -> Iterator[Path]:
         """Hidden ones are copies in the making, and `NAME.before-TIME` is former data (`tree.sh`)."""
@@ -97,8 +97,10 @@ class Node:
             etcd,
             claims=tuple(claim["metadata"]["uid"] for claim in claims),
             local_volumes=tuple(_claim(volume) for volume in volumes if _directory(volume)),
-            places=tuple(f"{_node(it)}:{_directory(it)}" for it in (*volumes, *withdrawn) if _directory(it)),
-            foreign_volumes=tuple(_claim(it) for it in volumes if "claimRef" in it["spec"] and not _directory(it)),
+            places=tuple(f"{_node(each)}:{_directory(each)}" for each in (*volumes, *withdrawn) if _directory(each)),
+            foreign_volumes=tuple(
+                _claim(each) for each in volumes if "claimRef" in each["spec"] and not _directory(each)
+            ),
         )
 
 

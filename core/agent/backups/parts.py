@@ -120,11 +120,6 @@ def backup_at(parts: Iterable[Part], time: int) -> list[Part]:
     return [part for own in _by_component(parts) for part in _select([part for part in own if part.time <= time])]
 
 
-def is_complete(parts: Iterable[Part], time: int) -> bool:
-    """Whether the backup of a time has to take nothing from an earlier one."""
-    return {part.time for part in backup_at(parts, time)} == {time}
-
-
 def expired(parts: Iterable[Part], keep: int, days: int) -> list[Part]:
     """The parts that no kept backup needs; each environment's and component's are judged by themselves.
 

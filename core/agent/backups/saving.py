@@ -18,7 +18,7 @@ from core.agent.backups.restic import ResticError
 from core.agent.backups.service import Outcome, Postponed
 from core.agent.backups.settings import BackupSettings
 from core.agent.backups.shadow import Shadow, discard_shadows
-from core.agent.backups.sources import Found, Source
+from core.agent.backups.sources import Source, Volumes
 from core.agent.common.kubernetes import Api
 from core.agent.common.records import JSON
 from core.agent.volumes.copier import catch_up
@@ -43,24 +43,26 @@ class Saver:
     api: Callable[[], Api] | None = None
     reserve: float = RESERVE
 
-    def save(self, moment: int, found: Found, is_disturbed: Callable[[], bool]) -> Outcome:
+    def save(self, moment: int, present: Volumes, is_disturbed: Callable[[], bool]) -> Outcome:
         """Raises `Postponed` if `is_disturbed` once a volume is read, and `OSError` if nothing was saved."""
         try:
-            return self._attempt(moment, found, is_disturbed)
+            return self._attempt(moment, present, is_disturbed)
         except _LostParent:
-            return self._attempt(moment, found, is_disturbed)
+            return self._attempt(moment, present, is_disturbed)
 
-    def _attempt(self, moment: int, found: Found, is_disturbed: Callable[[], bool]) -> Outcome:
+    def _attempt(self, moment: int, present: Volumes, is_disturbed: Callable[[], bool]) -> Outcome:
         self.clean_up()
         for name in ("work", "shadows"):
             (self.folder / name).mkdir(0o700, parents=True, exist_ok=True)
-        settings, keys = self.settings, (*found.declared, *(source.key for source in found.sources))
+        settings, keys = self.settings, (*present.declared, *(source.key for source in present.sources))
         part = Part("", settings.identity, settings.component, settings.machine, moment, time.time())
-        part = replace(part, others=keys, origin=self._origin(), machines=settings.machines, foreign=(*found.omitted,))
-        barrier, outcome = self._barrier(moment, found.sources), Outcome(omitted=dict(found.omitted))
+        part = replace(
+            part, others=keys, origin=self._origin(), machines=settings.machines, foreign=(*present.omitted,)
+        )
+        barrier, outcome = self._barrier(moment, present.sources), Outcome(omitted=dict(present.omitted))
         try:
             with barrier.joined() if barrier else nullcontext():
-                _Attempt(self, part, is_disturbed, outcome, barrier).run(found.sources)
+                _Attempt(self, part, is_disturbed, outcome, barrier).run(present.sources)
         finally:
             self.clean_up()
         return replace(outcome, missed=sorted(barrier.missed) if barrier else [])
@@ -167,7 +169,7 @@ class _Attempt:
 
     def _copy(self, group: Sequence[Source], parent: str) -> dict[Source, Shadow]:
         """The group's shadows, all of one moment; none without room."""
-        by_place = {it.place: Shadow(self.saver.folder / "shadows", it.place, self.saver.reserve) for it in group}
+        by_place = {each.place: Shadow(self.saver.folder / "shadows", each.place, self.saver.reserve) for each in group}
         try:
             for shadow in by_place.values():
                 shadow.open(parent)
@@ -194,7 +196,7 @@ class _Attempt:
             [(shadow.totals.files, shadow.totals.size) for shadow in trees],
             sum(shadow.totals.hollow for shadow in trees),
         )
-        volumes = [_saved(source, it.data, it.totals.size, it.listing) for source, it in shadows.items()]
+        volumes = [_saved(source, each.data, each.totals.size, each.listing) for source, each in shadows.items()]
         flags = ["--ignore-inode", f"--parent={parent}" if counts.files_unmodified else "--force"]
         targets = sorted(str(path) for path in (*files, *(shadow.folder for shadow in trees)))
         try:
@@ -237,8 +239,8 @@ class _Attempt:
             # So that the next backup sees every write from now on.
             write_back(place)
             totals[place] = list_in_place(place, listing, settled)
-        volumes = [_saved(it, Path(it.place), totals[it.place][1], listings[it.place]) for it in group]
-        outermost = [it for it in places if not any(it.startswith(f"{other}/") for other in places)]
+        volumes = [_saved(each, Path(each.place), totals[each.place][1], listings[each.place]) for each in group]
+        outermost = [each for each in places if not any(each.startswith(f"{other}/") for other in places)]
         counts = _counts(list(listings.values()), [totals[place] for place in outermost], None)
         return self._with(volumes, None), counts, list(listings.values())
 

@@ -40,7 +40,7 @@ class Source:
 
 
 @dataclass
-class Found:
+class Volumes:
     """`omitted` has, by name, why a volume can be in no backup. `declared` are the keys of those that should exist."""
 
     sources: list[Source] = field(default_factory=list)
@@ -52,9 +52,9 @@ def host_paths(settings: BackupSettings) -> list[Source]:
     return [Source("host-path", name, path) for name, path in settings.host_paths.items()]
 
 
-def docker_volumes(settings: BackupSettings, engine: str = SOCKET) -> Found:
+def docker_volumes(settings: BackupSettings, engine: str = SOCKET) -> Volumes:
     """The same as `host_volumes` of `core/workloads/docker/volumes.py`."""
-    found = Found(declared=[f"volume {name}" for name in settings.claims])
+    present = Volumes(declared=[f"volume {name}" for name in settings.claims])
     try:
         volumes = Docker(engine).get("/volumes").get("Volumes") or ()
     except OSError as error:
@@ -65,7 +65,7 @@ def docker_volumes(settings: BackupSettings, engine: str = SOCKET) -> Found:
         if volume["Name"] not in settings.claims and owner != (settings.environment, settings.component):
             continue
         if volume["Driver"] == "local" and not volume.get("Options"):
-            found.sources.append(Source("volume", volume["Name"], volume["Mountpoint"]))
+            present.sources.append(Source("volume", volume["Name"], volume["Mountpoint"]))
         else:
-            found.omitted[volume["Name"]] = "it has another driver, or mount options"
-    return found
+            present.omitted[volume["Name"]] = "it has another driver, or mount options"
+    return present

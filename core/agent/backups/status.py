@@ -53,7 +53,9 @@ def decode_status(text: str) -> BackupStatus | None:
         status = from_fields(BackupStatus, fields | {"rehearsals": rehearsals})
     except (ValueError, TypeError, AttributeError):
         return None
-    is_typed = all(isinstance(it, int | float) and 0 <= it < 1e11 for it in (status.saved, status.due, status.failed))
+    is_typed = all(
+        isinstance(each, int | float) and 0 <= each < 1e11 for each in (status.saved, status.due, status.failed)
+    )
     return status if is_typed else None
 
 

@@ -8,9 +8,9 @@ from __future__ import annotations
 import base64
 import json
 import time
-from dataclasses import asdict, dataclass, field, fields
+from dataclasses import asdict, dataclass, field
 
-from core.agent.common.records import JSON
+from core.agent.common.records import JSON, from_fields
 
 _KEY = "records.json"
 _KEPT_AFTER_EXPIRY = 30 * 86400
@@ -45,11 +45,7 @@ def merged(*copies: Records) -> Records:
 
 def decode(content: bytes | None) -> Records:
     """Keys that a later release adds are ignored."""
-    known = {attribute.name for attribute in fields(Record)}
-    return {
-        name: Record(**{key: value for key, value in entry.items() if key in known})
-        for name, entry in json.loads(content or b"{}").items()
-    }
+    return {name: from_fields(Record, entry) for name, entry in json.loads(content or b"{}").items()}
 
 
 def encode(records: Records) -> bytes:

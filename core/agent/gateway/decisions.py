@@ -72,10 +72,10 @@ def parse_publish(text: str) -> list[tuple[int, str]]:
 
 
 def _parse_port(word: str) -> tuple[int, str]:
-    found = re.fullmatch(r"(\d{1,5})(?:/(TCP|UDP))?", word.upper())
-    if not found or not 0 < int(found[1]) < 65536:
+    entries = re.fullmatch(r"(\d{1,5})(?:/(TCP|UDP))?", word.upper())
+    if not entries or not 0 < int(entries[1]) < 65536:
         raise ValueError(f"{word!r} is not a port like 80/TCP or 53/UDP")
-    return int(found[1]), found[2] or "TCP"
+    return int(entries[1]), entries[2] or "TCP"
 
 
 def targets(service: Service, port: int, protocol: str, slices: Iterable[Slice]) -> tuple[tuple[str, int], ...]:
@@ -89,8 +89,8 @@ def targets(service: Service, port: int, protocol: str, slices: Iterable[Slice])
         (piece, number) for piece in slices for name, number, kind in piece.ports if name in names and kind == protocol
     ]
     ready = {(address, number) for piece, number in matching for address in piece.addresses}
-    found = ready or {(address, number) for piece, number in matching for address in piece.ending}
-    return tuple(sorted(found, key=lambda target: (socket.inet_aton(target[0]), target[1])))
+    addresses = ready or {(address, number) for piece, number in matching for address in piece.ending}
+    return tuple(sorted(addresses, key=lambda target: (socket.inet_aton(target[0]), target[1])))
 
 
 class Ports:
@@ -135,13 +135,13 @@ def publications(
     services = sorted(services, key=_rank)
     opened = {port: f"{service.namespace}/{service.name}" for service in services for port in service.node_ports}
     ports = Ports(reserved, taken, opened)
-    found: list[Publication] = []
+    decided: list[Publication] = []
     for service in services:
         mine = pieces.get((service.namespace, service.name), [])
-        found += (
+        decided += (
             _decide(requested, service, mine, ports) for requested in _requested_by(service, balancing, open_ports)
         )
-    return sorted(found, key=lambda p: (p.port, p.protocol, p.namespace, p.name))
+    return sorted(decided, key=lambda p: (p.port, p.protocol, p.namespace, p.name))
 
 
 def _requested_by(service: Service, balancing: bool, open_ports: Collection[str]) -> Iterator[Publication]:
@@ -185,12 +185,12 @@ def _decide(requested: Publication, service: Service, slices: list[Slice], ports
 
 @lru_cache(maxsize=REMEMBERED)
 def _with_targets(requested: Publication, service: Service, slices: tuple[Slice, ...]) -> Publication:
-    found = targets(service, requested.port, requested.protocol, slices)
-    if not found:
+    ready = targets(service, requested.port, requested.protocol, slices)
+    if not ready:
         return replace(requested, state="no endpoints", message="no pod behind the Service is ready")
-    return replace(requested, targets=found)
+    return replace(requested, targets=ready)
 
 
-def _row(one: Publication) -> JSON:
+def status_row(entry: Publication) -> JSON:
     fields = ("namespace", "name", "port", "protocol", "state", "message")
-    return {name: getattr(one, name) for name in fields} | {"endpoints": len(one.targets)}
+    return {name: getattr(entry, name) for name in fields} | {"endpoints": len(entry.targets)}

@@ -15,7 +15,7 @@ from pathlib import Path
 
 from core.agent.common.files import read_file, write_file
 from core.agent.common.records import JSON
-from core.agent.gateway.decisions import Publication, _row, publications
+from core.agent.gateway.decisions import Publication, publications, status_row
 from core.agent.gateway.machine import Failure
 from core.agent.gateway.objects import GATEWAYS_NAME, GATEWAYS_PATH, Gateways, gateways_of, service_of, slice_of
 from core.agent.gateway.reports import now, reports
@@ -28,19 +28,19 @@ STOP = "\0stop"
 
 def collect(changes: queue.SimpleQueue[str], settings: GatewaySettings) -> list[str] | None:
     """Wait for changes until they pause (at most ten such pauses); empty after a tick without any, None to stop."""
-    found: list[str] = []
+    reasons: list[str] = []
     with contextlib.suppress(queue.Empty):
-        found.append(changes.get(timeout=settings.tick))
+        reasons.append(changes.get(timeout=settings.tick))
         end = time.monotonic() + 10 * settings.quiet
-        while time.monotonic() < end and found[-1] != STOP:
-            found.append(changes.get(timeout=settings.quiet))
-    return None if STOP in found else found
+        while time.monotonic() < end and reasons[-1] != STOP:
+            reasons.append(changes.get(timeout=settings.quiet))
+    return None if STOP in reasons else reasons
 
 
 def summary(reasons: Iterable[str]) -> str:
     """Reasons for a reload in one line."""
-    told = sorted(set(reasons) - {""}) or ["what is in force was not what it should be"]
-    return "; ".join(told[:3]) + (f" and {len(told) - 3} more" if len(told) > 3 else "")
+    distinct = sorted(set(reasons) - {""}) or ["what is in force was not what it should be"]
+    return "; ".join(distinct[:3]) + (f" and {len(distinct) - 3} more" if len(distinct) > 3 else "")
 
 
 class Gateway:
@@ -82,20 +82,22 @@ class Gateway:
             services, self.slices.snapshot(), reserved, taken, bool(addresses), open_ports=self.settings.open_ports
         )
         shown = self._publish(decided, reason)
-        self.status["services"] = [_row(one) for one in sorted(shown, key=lambda p: (p.namespace, p.name, p.port))]
+        self.status["services"] = [
+            status_row(each) for each in sorted(shown, key=lambda p: (p.namespace, p.name, p.port))
+        ]
         self.reporter.tell(reports(services, shown, self.settings.node, addresses))
 
-    def _publish(self, found: list[Publication], reason: str) -> list[Publication]:
+    def _publish(self, entries: list[Publication], reason: str) -> list[Publication]:
         """Give each server its part; the answer is what became of all."""
         if time.monotonic() >= self._rules_due:
             # Whatever else on the machine flushes rules takes ours along.
             self.nftables.applied, self._rules_due = None, time.monotonic() + self.settings.resync
-        wanted = self.haproxy.bindable([one for one in found if one.has_port and one.protocol == "TCP"])
+        wanted = self.haproxy.bindable([each for each in entries if each.has_port and each.protocol == "TCP"])
         tcp = self._put_in_force(self.haproxy, wanted, reason)
-        udp = [one for one in found if one.state == "served" and one.protocol == "UDP"]
-        ruled = self._put_in_force(self.nftables, udp + [one for one in tcp if one.state == "no endpoints"])
-        rest = [one for one in found if not one.has_port or (one.protocol == "UDP" and one.state != "served")]
-        return [*tcp, *(one for one in ruled if one.protocol == "UDP"), *rest]
+        udp = [each for each in entries if each.state == "served" and each.protocol == "UDP"]
+        ruled = self._put_in_force(self.nftables, udp + [each for each in tcp if each.state == "no endpoints"])
+        rest = [each for each in entries if not each.has_port or (each.protocol == "UDP" and each.state != "served")]
+        return [*tcp, *(each for each in ruled if each.protocol == "UDP"), *rest]
 
     def _put_in_force(
         self, server: Haproxy | Nftables, wanted: list[Publication], reason: str = ""
@@ -108,7 +110,9 @@ class Gateway:
         except (Failure, OSError) as error:
             print(f"error: {error}", flush=True)
             self.status["errors"].append(str(error))
-            return [one if server.serves(one) else replace(one, state="invalid", message=str(error)) for one in wanted]
+            return [
+                each if server.serves(each) else replace(each, state="invalid", message=str(error)) for each in wanted
+            ]
 
     def _note_reload(self, reason: str) -> None:
         print(f"reload: {reason}", flush=True)

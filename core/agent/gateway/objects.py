@@ -62,7 +62,7 @@ class Service:
     @property
     def verdicts(self) -> dict[str, JSON]:
         """The condition that each gateway has written, by its node's name."""
-        return {one["type"].removeprefix(OURS): one for one in self.conditions if one["type"].startswith(OURS)}
+        return {each["type"].removeprefix(OURS): each for each in self.conditions if each["type"].startswith(OURS)}
 
     @property
     def served_by_others(self) -> bool:
@@ -102,7 +102,7 @@ class Gateways:
 
     def view(self, services: Iterable[Service]) -> list[Service]:
         """The Services, of which only those that the gateways serve count as load balancers."""
-        return [one if self.default or one.classed else replace(one, load_balancer=False) for one in services]
+        return [each if self.default or each.classed else replace(each, load_balancer=False) for each in services]
 
     def __str__(self) -> str:
         return "the gateways' addresses"
@@ -180,8 +180,8 @@ def slice_of(item: JSON) -> Slice:
 
 
 def _addresses(endpoints: Iterable[JSON], wanted: Callable[[JSON], bool]) -> tuple[str, ...]:
-    found = {end["addresses"][0] for end in endpoints if wanted(end.get("conditions") or {})}
-    return tuple(sorted(filter(_is_address, found)))
+    addresses = {end["addresses"][0] for end in endpoints if wanted(end.get("conditions") or {})}
+    return tuple(sorted(filter(_is_address, addresses)))
 
 
 def _is_address(text: str) -> bool:

@@ -61,13 +61,13 @@ def reloads_outlived(ports: int, memory: int) -> int:
     return max(20, memory // 2 // worker)
 
 
-def render_haproxy(found: Iterable[Publication], settings: GatewaySettings) -> str:
+def render_haproxy(entries: Iterable[Publication], settings: GatewaySettings) -> str:
     """The whole HAProxy configuration: a proxy for every TCP port.
 
     Its description is a digest of all but the servers, by which a running HAProxy tells whether it needs a reload.
     """
-    found = list(found)
-    head, proxies = list(_head(found, settings)), [_proxy_texts(one, settings.bind) for one in found]
+    entries = list(entries)
+    head, proxies = list(_head(entries, settings)), [_proxy_texts(each, settings.bind) for each in entries]
     lines, layout = [*head, *(whole for whole, _ in proxies)], "\n".join([*head, *(bare for _, bare in proxies)])
     digest = hashlib.sha256(layout.encode()).hexdigest()[:16]
     return "\n".join([FIRST_LINE, "global", f"    description {digest}", *lines, ""])
@@ -75,69 +75,69 @@ def render_haproxy(found: Iterable[Publication], settings: GatewaySettings) -> s
 
 def description_of(text: str) -> str:
     """The description in a configuration, or in HAProxy's answer to `show info`."""
-    found = re.search(r"^ *description:? (\w+)$", text, re.MULTILINE)
-    return found[1] if found else ""
+    match = re.search(r"^ *description:? (\w+)$", text, re.MULTILINE)
+    return match[1] if match else ""
 
 
 def server_name(target: tuple[str, int]) -> str:
     return f"{target[0]}_{target[1]}"
 
 
-def _head(found: list[Publication], settings: GatewaySettings) -> Iterator[str]:
+def _head(entries: list[Publication], settings: GatewaySettings) -> Iterator[str]:
     yield from (f"    {line}" for line in settings.haproxy_global)
     if settings.haproxy_socket:
         yield f"    stats socket {settings.haproxy_socket} mode 600 level admin expose-fd listeners"
-    yield f"    mworker-max-reloads {reloads_outlived(len(found), settings.memory)}"
+    yield f"    mworker-max-reloads {reloads_outlived(len(entries), settings.memory)}"
     yield "    localpeer gateway"
     yield from DEFAULTS.splitlines()
-    if any(one.options.affinity for one in found):
+    if any(each.options.affinity for each in entries):
         # At a reload, the old process tells the new one which client has which pod. The chroot hides no abstract
         # socket.
         yield from ("", "peers successor", f"    peer gateway abns@{settings.haproxy_socket}.peers")
 
 
 @lru_cache(maxsize=REMEMBERED)
-def _proxy_texts(one: Publication, bind: str) -> tuple[str, str]:
+def _proxy_texts(entry: Publication, bind: str) -> tuple[str, str]:
     """A port's part of the configuration, with its servers and without."""
-    lines = list(_proxy(one, bind))
+    lines = list(_proxy(entry, bind))
     return "\n".join(lines), "\n".join(line for line in lines if not line.startswith("    server "))
 
 
-def _proxy(one: Publication, bind: str) -> Iterator[str]:
+def _proxy(entry: Publication, bind: str) -> Iterator[str]:
     """One section, because HAProxy 3.3 refuses a frontend and a backend of the same name (src/cfgparse-listen.c)."""
-    yield from ("", f"listen {one.label}", f"    bind {bind}:{one.port}")
-    if one.ipv6:
-        yield f"    bind :::{one.port} {_IPV6_LISTENER}"
-    yield from _admission(one)
+    yield from ("", f"listen {entry.label}", f"    bind {bind}:{entry.port}")
+    if entry.ipv6:
+        yield f"    bind :::{entry.port} {_IPV6_LISTENER}"
+    yield from _admission(entry)
     yield "    balance leastconn"
-    if one.options.affinity:
-        key = "ipv6" if one.ipv6 else "ip"
-        yield f"    stick-table type {key} size 100k expire {one.options.affinity}s peers successor"
+    if entry.options.affinity:
+        key = "ipv6" if entry.ipv6 else "ip"
+        yield f"    stick-table type {key} size 100k expire {entry.options.affinity}s peers successor"
         yield "    stick on src"
-    if one.options.proxy_protocol:
-        yield f"    default-server{PROXY_PROTOCOLS[one.options.proxy_protocol]}"
-    yield from (f"    server {server_name(target)} {target[0]}:{target[1]}" for target in one.targets)
+    if entry.options.proxy_protocol:
+        yield f"    default-server{PROXY_PROTOCOLS[entry.options.proxy_protocol]}"
+    yield from (f"    server {server_name(target)} {target[0]}:{target[1]}" for target in entry.targets)
 
 
-def _admission(one: Publication) -> Iterator[str]:
-    if one.options.sources is not None:
+def _admission(entry: Publication) -> Iterator[str]:
+    if entry.options.sources is not None:
         accept = "    tcp-request connection accept if"
-        if one.ipv6:
-            yield from (f"{accept} {_OVER_IPV6} {{ src {network} }}" for network in one.options.sources6)
+        if entry.ipv6:
+            yield from (f"{accept} {_OVER_IPV6} {{ src {network} }}" for network in entry.options.sources6)
             yield f"    tcp-request connection reject if {_OVER_IPV6}"
-        yield from (f"{accept} {{ src {network} }}" for network in one.options.sources)
+        yield from (f"{accept} {{ src {network} }}" for network in entry.options.sources)
         yield "    tcp-request connection reject"
 
 
-def render_nftables(found: Iterable[Publication]) -> str:
+def render_nftables(entries: Iterable[Publication]) -> str:
     """Rules that replace our table as a whole: a client's flow to a UDP port of this machine goes to one endpoint.
 
     TCP ports among them are those without pods. HAProxy keeps listening there, so that the first pod needs no reload;
     clients are refused here instead, as kube-proxy does it.
     """
-    found = list(found)
-    flows = [_translation(one) for one in found if one.protocol == "UDP" and one.options.sources != ()]
-    closed = ", ".join(str(one.port) for one in found if one.protocol == "TCP")
+    entries = list(entries)
+    flows = [_translation(each) for each in entries if each.protocol == "UDP" and each.options.sources != ()]
+    closed = ", ".join(str(each.port) for each in entries if each.protocol == "TCP")
     refusal = f"tcp dport {{ {closed} }} tcp flags & (syn | ack) == syn reject with tcp reset"
     return (
         "table inet gondolier_gateway\ndelete table inet gondolier_gateway\ntable inet gondolier_gateway {\n"
@@ -153,14 +153,14 @@ def _chain(hook: str, kind: str, priority: str, rules: list[str]) -> str:
     return f"    chain {hook} {{\n" + "".join(f"        {line}\n" for line in lines) + "    }\n"
 
 
-def _translation(one: Publication) -> str:
+def _translation(entry: Publication) -> str:
     """Only packets for this machine's own addresses: a pod's packets to a cluster IP are kube-proxy's."""
-    places = ", ".join(f"{index} : {address} . {port}" for index, (address, port) in enumerate(one.targets))
-    count = len(one.targets)
+    places = ", ".join(f"{index} : {address} . {port}" for index, (address, port) in enumerate(entry.targets))
+    count = len(entry.targets)
     # Without a seed, each new table has a random one.
-    key = f"ip saddr mod {count} seed 0x1" if one.options.affinity else f"ip saddr . udp sport mod {count}"
-    sources = f"ip saddr {{ {', '.join(one.options.sources)} }} " if one.options.sources else ""
-    packets = f"meta nfproto ipv4 {sources}fib daddr type local udp dport {one.port}"
+    key = f"ip saddr mod {count} seed 0x1" if entry.options.affinity else f"ip saddr . udp sport mod {count}"
+    sources = f"ip saddr {{ {', '.join(entry.options.sources)} }} " if entry.options.sources else ""
+    packets = f"meta nfproto ipv4 {sources}fib daddr type local udp dport {entry.port}"
     return f"{packets} ct mark set {MARK} dnat ip to jhash {key} map {{ {places} }}"
 
 
@@ -169,15 +169,15 @@ def stale_flows(before: Iterable[Publication], after: Iterable[Publication]) -> 
 
     All flows of a port that is newly served or has new options, and those to an endpoint that is gone.
     """
-    old, new = ({one.port: one for one in side if one.protocol == "UDP"} for side in (before, after))
+    old, new = ({each.port: each for each in side if each.protocol == "UDP"} for side in (before, after))
     fresh = [port for port in sorted(new) if port not in old or old[port].options != new[port].options]
     gone = [(port, address) for port in sorted(old) for address in sorted(_pods(old[port]) - _pods(new.get(port)))]
     flows = ["-p", "udp", "--orig-port-dst"]
     return [[*flows, str(port)] for port in fresh] + [[*flows, str(port), "--reply-src", pod] for port, pod in gone]
 
 
-def _pods(one: Publication | None) -> set[str]:
-    return {address for address, _ in one.targets} if one else set()
+def _pods(entry: Publication | None) -> set[str]:
+    return {address for address, _ in entry.targets} if entry else set()
 
 
 def own_ports(config: str) -> set[int]:

@@ -43,12 +43,12 @@ def now() -> str:
 
 
 def reports(
-    services: Iterable[Service], found: Iterable[Publication], node: str, addresses: Mapping[str, str]
+    services: Iterable[Service], entries: Iterable[Publication], node: str, addresses: Mapping[str, str]
 ) -> Iterator[Report]:
     """What this gateway has to tell; `addresses` are those of all gateways that serve load balancers."""
     ports: dict[tuple[str, str], list[Publication]] = {}
-    for one in found:
-        ports.setdefault((one.namespace, one.name), []).append(one)
+    for entry in entries:
+        ports.setdefault((entry.namespace, entry.name), []).append(entry)
     for service in services:
         own = ports.get((service.namespace, service.name), [])
         if (service.load_balancer or service.conditions) and (status := _status(service, own, node, addresses)):
@@ -61,14 +61,14 @@ def reports(
 def _status(service: Service, own: Sequence[Publication], node: str, addresses: Mapping[str, str]) -> JSON:
     """What has to change in a Service's status."""
     ours = service.load_balancer and not service.served_by_others and own
-    verdicts = {name: one for name, one in service.verdicts.items() if ours and name in addresses}
+    verdicts = {name: each for name, each in service.verdicts.items() if ours and name in addresses}
     if ours and node in addresses:
         verdicts[node] = _verdict(own, node, verdicts.get(node, {}))
-    serving = sorted({addresses[name] for name, one in verdicts.items() if one["status"] == "True"})
+    serving = sorted({addresses[name] for name, each in verdicts.items() if each["status"] == "True"})
     ingress = tuple(map(_ingress, serving))
     status: JSON = {}
     if verdicts != service.verdicts:
-        others = [one for one in service.conditions if not one["type"].startswith(OURS)]
+        others = [each for each in service.conditions if not each["type"].startswith(OURS)]
         status["conditions"] = [*others, *verdicts.values()]
     if ingress != service.ingress and not service.served_by_others:
         status["loadBalancer"] = {"ingress": list(ingress)}
@@ -87,7 +87,7 @@ def _ingress(address: str) -> JSON:
 
 def _verdict(own: Sequence[Publication], node: str, before: JSON) -> JSON:
     """A Service gets the address when it has all its ports, and keeps it while it has any."""
-    refused = [one for one in own if not one.has_port]
+    refused = [each for each in own if not each.has_port]
     status = str(not refused or (before.get("status") == "True" and len(refused) < len(own)))
     return {
         "type": f"{OURS}{node}",
@@ -99,12 +99,12 @@ def _verdict(own: Sequence[Publication], node: str, before: JSON) -> JSON:
 
 
 def _warnings(service: Service, own: Sequence[Publication]) -> Iterator[tuple[str, str]]:
-    for one in own:
-        if not one.has_port:
-            yield _REASONS[one.state], f"not published on the gateways: {one.message}"
-        elif one.protocol == "UDP" and (service.local or one.options.proxy_protocol):
-            yield "ClientAddressHidden", f"on {one.port}/UDP pods see a gateway's address, not the client's"
-        elif service.local and not one.options.proxy_protocol:
+    for entry in own:
+        if not entry.has_port:
+            yield _REASONS[entry.state], f"not published on the gateways: {entry.message}"
+        elif entry.protocol == "UDP" and (service.local or entry.options.proxy_protocol):
+            yield "ClientAddressHidden", f"on {entry.port}/UDP pods see a gateway's address, not the client's"
+        elif service.local and not entry.options.proxy_protocol:
             yield "ClientAddressHidden", _LOCAL
 
 

@@ -28,13 +28,13 @@ def servers_of(answer: str) -> Servers:
     return {f"{row[1]}/{row[3]}": int(row[9]) if int(row[6]) & _FORCED_MAINTENANCE else None for row in rows}
 
 
-def commands(found: Sequence[Publication], present: Servers) -> Iterator[str]:
+def commands(entries: Sequence[Publication], present: Servers) -> Iterator[str]:
     """What leaves exactly the wanted servers in service: new ones first. One that leaves keeps its connections."""
-    wanted = {f"{one.label}/{server_name(target)}": (one, target) for one in found for target in one.targets}
-    for name, (one, (address, port)) in wanted.items():
+    wanted = {f"{entry.label}/{server_name(target)}": (entry, target) for entry in entries for target in entry.targets}
+    for name, (entry, (address, port)) in wanted.items():
         if name not in present:
             # A server that is added has nothing of `default-server`.
-            yield f"add server {name} {address}:{port} {CHECKS}{PROXY_PROTOCOLS[one.options.proxy_protocol]}"
+            yield f"add server {name} {address}:{port} {CHECKS}{PROXY_PROTOCOLS[entry.options.proxy_protocol]}"
         if present.get(name, 0) is not None:
             yield from (f"enable health {name}", f"enable server {name}")
     yield from (f"disable server {name}" for name, idle in present.items() if idle is None and name not in wanted)
@@ -51,14 +51,14 @@ class Runtime:
         """Whether HAProxy has loaded a configuration with this description."""
         return description_of(self._ask("show info")) == description
 
-    def update(self, found: Sequence[Publication], description: str) -> bool:
+    def update(self, entries: Sequence[Publication], description: str) -> bool:
         """Put exactly these servers in service; false where that takes a reload."""
         for _ in range(3):
             answer = self._ask("show info;show servers state")
             if description_of(answer) != description:
                 return False
             present = servers_of(answer)
-            if not (pending := list(commands(found, present))):
+            if not (pending := list(commands(entries, present))):
                 self._delete_retired(present)
                 return True
             self._send(pending)

@@ -32,7 +32,7 @@ def sift(
     if not message:
         return good + rest, []
     if len(rest) < 2:
-        return good, [replace(one, state="invalid", message=message) for one in rest]
+        return good, [replace(each, state="invalid", message=message) for each in rest]
     middle = len(rest) // 2
     good, bad = sift(good, rest[:middle], complaint)
     good, worse = sift(good, rest[middle:], complaint)
@@ -47,27 +47,27 @@ class Server:
         self._judged: list[object] | None = None
         self._refused: dict[tuple[str, str], Publication] = {}
 
-    def render(self, found: list[Publication]) -> str:
+    def render(self, entries: list[Publication]) -> str:
         raise NotImplementedError
 
     def complaint(self, text: str) -> str:
         raise NotImplementedError
 
-    def essence(self, one: Publication) -> object:
+    def essence(self, entry: Publication) -> object:
         """What of a publication decides whether it is accepted."""
-        return one
+        return entry
 
     def judge(self, wanted: list[Publication]) -> tuple[list[Publication], list[Publication]]:
         """Split into what can be served and what is refused.
 
         Raises Failure where even a configuration without any Service is refused.
         """
-        if self._judged != (essences := [self.essence(one) for one in wanted]):
+        if self._judged != (essences := [self.essence(each) for each in wanted]):
             good, bad = sift([], wanted, lambda some: self.complaint(self.render(some)))
             if not good and (message := self.complaint(self.render([]))):
                 raise Failure(f"even a configuration without Services is refused: {message}")
-            self._judged, self._refused = essences, {(one.label, one.protocol): one for one in bad}
-        return [one for one in wanted if (one.label, one.protocol) not in self._refused], [*self._refused.values()]
+            self._judged, self._refused = essences, {(each.label, each.protocol): each for each in bad}
+        return [each for each in wanted if (each.label, each.protocol) not in self._refused], [*self._refused.values()]
 
 
 class Haproxy(Server):
@@ -84,11 +84,11 @@ class Haproxy(Server):
         if not read_file(self.path).startswith(FIRST_LINE):
             write_file(self.path, self.render([]))
 
-    def essence(self, one: Publication) -> object:
-        return one.label, one.options, one.ipv6
+    def essence(self, entry: Publication) -> object:
+        return entry.label, entry.options, entry.ipv6
 
-    def render(self, found: list[Publication]) -> str:
-        return render_haproxy(found, self.settings)
+    def render(self, entries: list[Publication]) -> str:
+        return render_haproxy(entries, self.settings)
 
     def complaint(self, text: str) -> str:
         candidate = self.path.with_name(f".{self.path.name}.candidate")
@@ -97,8 +97,8 @@ class Haproxy(Server):
         candidate.unlink()
         return message
 
-    def serves(self, one: Publication) -> bool:
-        return one.port in self.listening()
+    def serves(self, entry: Publication) -> bool:
+        return entry.port in self.listening()
 
     def listening(self) -> set[int]:
         return set().union(*map(listening, self.settings.sockets))
@@ -114,38 +114,40 @@ class Haproxy(Server):
         """
         tables = [path for path in self.settings.sockets if path.endswith("tcp6") and Path(path).exists()]
         taken = set().union(*map(listening, tables)) - own_ipv6_ports(read_file(self.path))
-        return [replace(one, ipv6=False) if one.ipv6 and (one.port in taken or not tables) else one for one in wanted]
+        return [
+            replace(each, ipv6=False) if each.ipv6 and (each.port in taken or not tables) else each for each in wanted
+        ]
 
-    def install(self, found: list[Publication]) -> bool:
+    def install(self, entries: list[Publication]) -> bool:
         """Bring HAProxy to serve these; true where that took a reload. Raises Failure."""
-        text, before = self.render(found), read_file(self.path)
+        text, before = self.render(entries), read_file(self.path)
         # Of a file that somebody else has changed, nobody knows what HAProxy has loaded.
-        sound = self.applied == _digest(before) and not self._silent(found)
+        sound = self.applied == _digest(before) and not self._silent(entries)
         if sound and before == text and not self.runtime.draining:
             return False
         self.applied = ""
         if before != text:
             write_file(self.path, text)
-        if reload := not (sound and self.runtime.update(found, description_of(text))):
-            self._reload(found, description_of(text))
+        if reload := not (sound and self.runtime.update(entries, description_of(text))):
+            self._reload(entries, description_of(text))
         self.applied = _digest(text)
         return reload
 
-    def _silent(self, found: list[Publication]) -> list[int]:
+    def _silent(self, entries: list[Publication]) -> list[int]:
         """Ports that should be served and on which nobody listens."""
-        return sorted({one.port for one in found} - self.listening()) if self.settings.sockets else []
+        return sorted({each.port for each in entries} - self.listening()) if self.settings.sockets else []
 
-    def _reload(self, found: list[Publication], description: str) -> None:
+    def _reload(self, entries: list[Publication], description: str) -> None:
         if message := complaint_of(self.settings.haproxy_reload):
             raise Failure(f"HAProxy was not reloaded: {message} (see journalctl -u haproxy)")
         end = time.monotonic() + 5
-        while lack := self._lack(found, description):
+        while lack := self._lack(entries, description):
             if time.monotonic() > end:
                 raise Failure(f"HAProxy was reloaded but {lack}")
             time.sleep(0.05)
 
-    def _lack(self, found: list[Publication], description: str) -> str:
-        if silent := self._silent(found):
+    def _lack(self, entries: list[Publication], description: str) -> str:
+        if silent := self._silent(entries):
             return f"does not listen on {', '.join(map(str, silent))}"
         return (
             "keeps its former configuration"
@@ -165,23 +167,23 @@ class Nftables(Server):
         super().__init__(settings)
         self.applied: list[Publication] | None = None
 
-    def serves(self, one: Publication) -> bool:
-        return one in (self.applied or [])
+    def serves(self, entry: Publication) -> bool:
+        return entry in (self.applied or [])
 
-    def render(self, found: list[Publication]) -> str:
-        return render_nftables(found)
+    def render(self, entries: list[Publication]) -> str:
+        return render_nftables(entries)
 
     def complaint(self, text: str) -> str:
         return complaint_of((*self.settings.nft, "-c", "-f", "-"), text)
 
-    def install(self, found: list[Publication]) -> bool:
+    def install(self, entries: list[Publication]) -> bool:
         """Replace the table where it must change; true where it was. Raises Failure."""
-        if self.applied == found:
+        if self.applied == entries:
             return False
-        if message := complaint_of((*self.settings.nft, "-f", "-"), self.render(found)):
+        if message := complaint_of((*self.settings.nft, "-f", "-"), self.render(entries)):
             raise Failure(f"nftables took no rules: {message}")
-        for flows in stale_flows(self.applied or [], found):
+        for flows in stale_flows(self.applied or [], entries):
             # Its answer is of no use: "none found" is a failure to it.
             complaint_of((*self.settings.conntrack, "-D", *flows))
-        self.applied = found
+        self.applied = entries
         return True

@@ -106,18 +106,18 @@ class Watch(threading.Thread, Generic[T]):
             raise
 
     def _list(self, connection: http.client.HTTPSConnection) -> None:
-        found: dict[tuple[str, str], T] = {}
+        listed: dict[tuple[str, str], T] = {}
         query = {"limit": "500"}
         while True:
             page: JSON = json.loads(self._get(connection, **query).read())
-            found.update((_key(item), self.project(item)) for item in page.get("items") or ())
+            listed.update((_key(item), self.project(item)) for item in page.get("items") or ())
             if not page["metadata"].get("continue"):
                 break
             query["continue"] = page["metadata"]["continue"]
         self._version = page["metadata"]["resourceVersion"]
         self._relist_at = time.monotonic() + self.settings.resync
-        before, self.objects, self.synced = self.objects, found, True
-        reasons = {_reason(before.get(key), found.get(key)) for key in before.keys() | found.keys()}
+        before, self.objects, self.synced = self.objects, listed, True
+        reasons = {_reason(before.get(key), listed.get(key)) for key in before.keys() | listed.keys()}
         for reason in sorted(reasons - {""}) or [""]:
             self.changes.put(reason)
 

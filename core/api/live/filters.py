@@ -97,12 +97,6 @@ def _parse_text(text: str, selector: Selector, rest: str, problem: str) -> Filte
     return Filter(text, selector, lambda line: pattern.search(line) is not None, pattern, problem, word)
 
 
-def fuzzy(letters: str, text: str) -> bool:
-    """Whether the text contains the letters in this order, ignoring case."""
-    rest = iter(text.casefold())
-    return all(letter in rest for letter in letters.casefold())
-
-
 def _fuzzy(letters: str) -> Test:
     # Never goes back, so a line takes no more time than its length.
     steps = (re.escape(letter) for letter in letters.replace(" ", "").casefold())

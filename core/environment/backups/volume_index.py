@@ -9,6 +9,7 @@ from typing import Literal
 import msgspec
 
 from core.environment.backups.importing import UnlockedExport
+from core.machines.directory_trees import beside
 from core.support.decodable import decodable
 
 VOLUMES = "volumes.json"
@@ -66,8 +67,7 @@ class Volume:
 
     def beside(self, ending: str) -> str:
         """A hidden directory beside its own, or for "incoming" beside `unpacked_as`, and so on the same file system."""
-        parent, _, name = (self.unpacked_as if ending == "incoming" else self.directory).rpartition("/")
-        return f"{parent}/.{name}.{ending}"
+        return beside(self.unpacked_as if ending == "incoming" else self.directory, ending)
 
 
 @dataclass(frozen=True, slots=True)

@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
 from dataclasses import asdict, replace
 
 from core.cluster.spec.blueprint import unit_file
-from core.engine.step import Change, Report, Step
+from core.engine.step import Step
+from core.environment.docker_hosts.services import installation, removal
 from core.environment.host_context import HostContext
 from core.machines.agent import service
-from core.machines.ssh.connection import Connection
 from core.machines.state import DesiredState, Directory, File, Unit, stopped_units
 from core.model.phases import Phase
 from core.model.schema.container import Application, Job
@@ -21,9 +20,6 @@ UNIT = "gondolier-jobs.service"
 _FORMER_MODULES, _SETTINGS = "/usr/local/lib/gondolier-jobs", "/etc/gondolier/jobs"
 _WITHOUT = replace(stopped_units(UNIT), absent=(_FORMER_MODULES, _SETTINGS))
 
-_INSTALLED = "jobs-agent"
-"""Key in the store: there for as long as the host's machine may have the service."""
-
 
 def has_jobs(host: DockerStandaloneHost) -> bool:
     return any(application.jobs for application in host.applications)
@@ -33,8 +29,9 @@ def job_steps(host: HostContext) -> list[Step]:
     """No step for a host that never had jobs."""
     if has_jobs(host.host):
         scheduled = (each for each in host.host.applications if any(job.schedule for job in each.jobs))
-        return [_installation(host), *(_schedules(host, application) for application in scheduled)]
-    return [_removal(host)] if host.store.values.get(host.environment, host.component, _INSTALLED) else []
+        installing = installation(host, Phase.JOBS_AGENT, "service for jobs", lambda: agent_state(host.host))
+        return [installing, *(_schedules(host, application) for application in scheduled)]
+    return removal(host, Phase.JOBS_AGENT, "service for jobs", _WITHOUT)
 
 
 def agent_state(host: DockerStandaloneHost) -> DesiredState:
@@ -60,21 +57,3 @@ def _schedules(host: HostContext, application: Application) -> Step:
     state = DesiredState(files=tuple(_schedule_file(application, job) for job in application.jobs if job.schedule))
     step = host.state_step(Phase.SCHEDULES, f"schedules of {application.name}", host.node, lambda: state)
     return replace(step, id=f"{host.component}/{application.name}/{Phase.SCHEDULES.key}")
-
-
-def _installation(host: HostContext) -> Step:
-    async def apply(changes: Sequence[Change], report: Report) -> None:
-        host.store.values.set(host.environment, host.component, _INSTALLED, True)
-        await step.apply(changes, report)
-
-    title = f"service for jobs on {host.node.name}"
-    step = host.state_step(Phase.JOBS_AGENT, title, host.node, lambda: agent_state(host.host))
-    return replace(step, apply=apply)
-
-
-def _removal(host: HostContext) -> Step:
-    async def forget(connection: Connection, report: Report) -> None:
-        host.store.values.delete(host.environment, host.component, _INSTALLED)
-
-    title = f"remove the service for jobs from {host.node.name}"
-    return host.state_step(Phase.JOBS_AGENT, title, host.node, lambda: _WITHOUT, verify=forget)

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from core.environment.downtime.targets import PublishedPort, Reply, Target, port_names
 
-SERVED_BEFORE_SECONDS, CHANGED_SECONDS, OTHER_SECONDS = 300.0, 30.0, 5.0
+RECOVERY_SECONDS, CHANGED_SECONDS, OTHER_SECONDS = 300.0, 30.0, 5.0
 """The patience with what answered before the run, with what it has published or changed, and with neighbours."""
 
 _RECENT_SECONDS = 10.0
@@ -19,11 +19,11 @@ _IN_A_ROW = 3
 
 @dataclass(slots=True)
 class TargetState:
-    """A target at the end of a run. `served_before` is about visitors, `was_served_outside` about this computer."""
+    """A target at the end of a run. `served_before` is about visitors, `seen_outside` about this computer."""
 
     patience: float
     served_before: bool = False
-    was_served_outside: bool = False
+    seen_outside: bool = False
     streak: int = 0
     served_at: float | None = None
     served_since: float = 0.0
@@ -39,7 +39,7 @@ class TargetState:
         replies = [reply for reply in (from_machine, from_outside) if reply is not None]
         is_served = any(reply.served for reply in replies)
         self.served_since = elapsed if is_served and not self.has_answered(elapsed) else self.served_since
-        self.only_on_machine = is_served and self.was_served_outside and not (from_outside and from_outside.served)
+        self.only_on_machine = is_served and self.seen_outside and not (from_outside and from_outside.served)
         self.streak = self.streak + 1 if is_served and not self.only_on_machine else 0
         self.served_at = elapsed if is_served else self.served_at
         self.error = next((reply.text for reply in replies if not reply.served), self.error)

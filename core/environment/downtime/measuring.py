@@ -108,11 +108,11 @@ class DowntimeMeter:
             self._replies = await self._include_answering(targets, beside_steps=False)
 
     async def _include_answering(self, targets: Collection[Target], *, beside_steps: bool) -> Replies:
-        from_outside = await self._prober.ask_here(targets, SHORT_TIMEOUT, beside_steps=beside_steps)
+        from_outside = await self._prober.ask_outside(targets, SHORT_TIMEOUT, beside_steps=beside_steps)
         reached = {target for target, reply in from_outside.items() if reply.served}
         others = [target for target in targets if target not in reached]
-        replies = from_outside | await self._prober.ask_there(others, SHORT_TIMEOUT, beside_steps=beside_steps)
-        self._sampler.was_served_outside |= reached
+        replies = from_outside | await self._prober.ask_machines(others, SHORT_TIMEOUT, beside_steps=beside_steps)
+        self._sampler.seen_outside |= reached
         self._sampler.include([target for target in targets if target in replies and replies[target].served])
         return replies
 
@@ -226,9 +226,7 @@ class DowntimeMeter:
             return TargetState(0.0)
         if target.machine in served or (served and not remaining):
             return TargetState(
-                awaiting.SERVED_BEFORE_SECONDS,
-                served_before=True,
-                was_served_outside=target in self._sampler.was_served_outside,
+                awaiting.RECOVERY_SECONDS, served_before=True, seen_outside=target in self._sampler.seen_outside
             )
         changed = {activity.component for activity in self._sampler.activities if activity.mends}
         if changed & {"", target.route.component} or self._is_restore or target not in self._former:
@@ -245,11 +243,7 @@ class DowntimeMeter:
             self._announce(wait.names([target for target in pending if not wait.targets[target].streak]))
             await asyncio.sleep(max(min(_PAUSE + wait.elapsed / 10, 1.0), len(pending) / _CHECKS_PER_SECOND))
             await self._check(wait, pending, began, TIMEOUT)
-            if (
-                not wait.pending
-                and self._awaited
-                and confirmed + TIMEOUT < wait.elapsed < awaiting.SERVED_BEFORE_SECONDS
-            ):
+            if not wait.pending and self._awaited and confirmed + TIMEOUT < wait.elapsed < awaiting.RECOVERY_SECONDS:
                 await self._check(wait, wait.settled, began, TIMEOUT)
                 confirmed = wait.elapsed
 
@@ -263,9 +257,9 @@ class DowntimeMeter:
 
     async def _check(self, wait: FinalWait, targets: Sequence[Target], began: float, timeout: float) -> None:
         """Ask from here, and from the machines what is not known to be open to this computer, or fails."""
-        open_ways = [target for target in targets if target in self._sampler.was_served_outside]
-        from_outside = await self._prober.ask_here(open_ways, timeout)
-        from_machine = await self._prober.ask_there(
+        open_targets = [target for target in targets if target in self._sampler.seen_outside]
+        from_outside = await self._prober.ask_outside(open_targets, timeout)
+        from_machine = await self._prober.ask_machines(
             [target for target in targets if not (target in from_outside and from_outside[target].served)], timeout
         )
         wait.elapsed = time.monotonic() - began

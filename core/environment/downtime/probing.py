@@ -96,12 +96,12 @@ class Prober:
                     return await (await self._context.api(site)()).get("/version") is not None
         return False
 
-    async def ask_here(self, targets: Collection[Target], timeout: float, *, beside_steps: bool = False) -> Replies:
+    async def ask_outside(self, targets: Collection[Target], timeout: float, *, beside_steps: bool = False) -> Replies:
         """Ask from this computer, at those targets that have an address for it; gateways knock at the pods."""
         requests = {target: target.outside._replace(timeout=timeout) for target in targets if target.outside}
         replies = _replies(requests, await ask_all([*requests.values()]))
         doubtful = [target for target in requests if target.ends_at_gateway and replies[target].served]
-        behind = await self.ask_there(doubtful, timeout, beside_steps=beside_steps)
+        behind = await self.ask_machines(doubtful, timeout, beside_steps=beside_steps)
         for target in doubtful:
             if target in behind and not behind[target].no_ssh:
                 replies[target] = replies[target] if behind[target].served else behind[target]
@@ -110,7 +110,7 @@ class Prober:
                 del replies[target]
         return replies
 
-    async def ask_there(self, targets: Collection[Target], timeout: float, *, beside_steps: bool = False) -> Replies:
+    async def ask_machines(self, targets: Collection[Target], timeout: float, *, beside_steps: bool = False) -> Replies:
         """Ask from the machine of each target; one that is out of reach serves nobody."""
         connections = self._connections if beside_steps else self._context.connections
         groups = (

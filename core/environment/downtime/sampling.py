@@ -31,7 +31,7 @@ def interval_for(ports: int) -> float:
 class Sampler:
     """Sends each port a request at a steady rate, whether or not the last one has ended.
 
-    Targets in `was_served_outside` are asked from this computer, the others from their machines.
+    Targets in `seen_outside` are asked from this computer, the others from their machines.
     Replies are counted in the
     order of their requests; those that need SSH queue apart, because a machine that is away holds them up.
     """
@@ -39,7 +39,7 @@ class Sampler:
     def __init__(self, prober: Prober, report: Report) -> None:
         self._prober, self._report = prober, report
         self.tallies: dict[PublishedPort, Tally] = {}
-        self.was_served_outside: set[Target] = set()
+        self.seen_outside: set[Target] = set()
         self.activities: list[Activity] = []
         self._rounds: dict[bool, deque[tuple[float, asyncio.Task[Replies]]]] = {False: deque(), True: deque()}
         self._announced: dict[PublishedPort, float] = {}
@@ -98,14 +98,16 @@ class Sampler:
             self._rounds[over_ssh].append((now, asyncio.create_task(self._ask(targets))))
 
     def _needs_ssh(self, tally: Tally) -> bool:
-        return any(target.ends_at_gateway or target not in self.was_served_outside for target in tally.targets)
+        return any(target.ends_at_gateway or target not in self.seen_outside for target in tally.targets)
 
     async def _ask(self, targets: Sequence[Target]) -> Replies:
         """An answer that had to wait for its machine's return says nothing about the time of the request."""
-        began, inside = time.monotonic(), [target for target in targets if target not in self.was_served_outside]
+        began, inside = time.monotonic(), [target for target in targets if target not in self.seen_outside]
         from_outside, from_machine = await asyncio.gather(
-            self._prober.ask_here([target for target in targets if target not in inside], TIMEOUT, beside_steps=True),
-            self._prober.ask_there(inside, TIMEOUT, beside_steps=True),
+            self._prober.ask_outside(
+                [target for target in targets if target not in inside], TIMEOUT, beside_steps=True
+            ),
+            self._prober.ask_machines(inside, TIMEOUT, beside_steps=True),
         )
         is_late = time.monotonic() - began > TIMEOUT + _SSH_INTERVAL
         return from_outside | {

@@ -8,12 +8,11 @@ from typing import Any, Generic, Protocol, TypeVar
 
 import msgspec
 
-from core.kube.rows import AnyRow, Metadata, Row
+from core.kube.rows import AnyRow, Metadata
 from core.support.decodable import decodable
 from core.support.errors import Trouble
 
 T = TypeVar("T")
-R = TypeVar("R", bound=Row)
 R_co = TypeVar("R_co", covariant=True)
 
 JSON = "application/json"

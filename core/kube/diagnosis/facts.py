@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
-from typing import Protocol
 
 from core.api.live.diagnosis import ActionLink, Evidence
 from core.api.objects import ClusterRef, Kind, Target
@@ -15,16 +14,6 @@ from core.kube.rows import EventRow
 from core.kube.rows.status_text import event_time
 from core.kube.tables.events import event_count
 from core.kube.tables.kinds import NODE, known_kind
-
-
-class Named(Protocol):
-    """A condition of any object."""
-
-    @property
-    def type(self) -> str: ...
-
-    @property
-    def status(self) -> str: ...
 
 
 @dataclass(frozen=True, slots=True)

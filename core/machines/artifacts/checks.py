@@ -52,11 +52,6 @@ def file_digest(path: Path, kind: Digest = "sha256") -> str:
         return hashlib.file_digest(stream, kind).hexdigest()
 
 
-def program_architecture(path: Path) -> str | None:
-    """The architecture of an ELF program, or None for any other file."""
-    return _architecture(_header(path))
-
-
 def check_architecture(path: Path, arch: str, subject: str) -> None:
     """Raise `Refusal` if the file is a program for another architecture."""
     check_header(_header(path), arch, subject)

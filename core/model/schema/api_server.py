@@ -33,11 +33,7 @@ Configuration = Annotated[
 
 
 class Oidc(Declared):
-    """An OpenID Connect issuer whose tokens the API server accepts.
-
-    `ca` is the path of a PEM file on the operator's computer. The prefixes keep the issuer's users and groups apart
-    from those of the cluster.
-    """
+    """An OpenID Connect issuer whose tokens the API server accepts."""
 
     issuer: IssuerUrl
     """The identity provider whose tokens are accepted, with `https://`. Example: `https://login.example.org`."""
@@ -57,12 +53,7 @@ class Oidc(Declared):
 
 
 class Api(Declared):
-    """The settings of a cluster's API server.
-
-    `names` are further names in the servers' certificates; kubeconfigs contain the first one. `pod_security` is the
-    level for namespaces without a label of their own. `admission` maps further admission plug-ins to their
-    configuration.
-    """
+    """The settings of a cluster's API server."""
 
     names: tuple[ApiName, ...] = Field((), description="a list of names at which users reach the API")
     """Further DNS names and addresses in the API server's certificate; `gondolier kubeconfig` contains the first one,

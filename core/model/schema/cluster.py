@@ -52,11 +52,7 @@ def _no_dashboard(value: Any) -> Any:
 
 
 class Etcd(Declared):
-    """The voting members of etcd.
-
-    `auto` is every control plane if there are several, else the largest odd number of machines up to five; `all` is
-    every machine.
-    """
+    """The members of etcd. With several control planes, `auto` is exactly those."""
 
     voters: Literal["auto", "all"] = Field("auto", description="one of auto, all")
     """Which members vote: the largest odd number of machines up to five (auto), or all."""
@@ -119,11 +115,7 @@ class Addons(Declared):
 
 
 class KubernetesCluster(BaseComponent):
-    """A Kubernetes cluster with its machines, network and options.
-
-    `pod_cidr` and `service_cidr` are IPv4 networks in canonical form. `core.model.checks.cluster.service_network`
-    selects the default of `service_cidr`. `core.model.checks.declaration` checks the rules between fields.
-    """
+    """A Kubernetes cluster; `core.model.checks` has the rules between its fields, and the default of `service_cidr`."""
 
     kind: Literal["KubernetesCluster"] = Field("KubernetesCluster", description="KubernetesCluster")
     """A Kubernetes cluster with its machines."""

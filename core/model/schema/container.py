@@ -179,11 +179,7 @@ JOB_TIMEOUT, MAX_JOB_TIMEOUT = 3600, 7 * 86400
 
 
 class Job(Declared):
-    """A command that runs to its end in a container of its own, with its application's image, variables and volumes.
-
-    `command` replaces the application's, and so does `entrypoint` if it is given. Without `before_version` and
-    `schedule`, the job runs only by hand.
-    """
+    """A command that runs to its end in a container of its own; without a trigger, it runs only by hand."""
 
     name: DnsLabel
     """The name of the job; not `run`. Example: `migrate`."""
@@ -210,13 +206,7 @@ def _is_none(value: object) -> bool:
 
 
 class Application(Declared):
-    """A container; its name must be unique in its pod or on its host, and becomes the name of the container.
-
-    `catalogue` uses a catalogue entry with these `parameters`; other fields that are set here override the entry.
-    `command` contains arguments for the image's entry point, which `entrypoint` replaces. `volumes` map paths in the
-    container to volumes, `files` map paths to the text of files. `probe` checks whether the container is ready,
-    `liveness` whether it must be restarted.
-    """
+    """A container; its name must be unique in its pod or on its host."""
 
     name: DnsLabel
     """The name of the application and its container. Example: `site`."""

@@ -30,13 +30,7 @@ def _is_unset(value: object) -> bool:
 
 
 class ApplicationPort(Declared):
-    """A port that a container listens on, and the scope in which it is visible.
-
-    With a `host`, an Ingress publishes it under these names, at and below each `path`, and sends visitors of the names
-    in `redirect_from` to the first one; `annotations` are those of the Ingress, and `https_only` redirects HTTP even
-    without `acme`. Otherwise, `published` may choose its number outside. Without `check`, it gets no requests from
-    Gondolier, and does not count for the health.
-    """
+    """A port that a container listens on, and the scope in which it is visible."""
 
     port: PortNumber
     """The port that the program in the container listens on. Example: `8080`."""

@@ -18,11 +18,7 @@ FIRST_ADDRESS = 10
 
 
 class DockerStandaloneHost(BaseComponent):
-    """A machine with Docker and its applications; `hostname` defaults to the component's name.
-
-    `container_cidr` is the network that the applications share. `bridge_cidr` is that of Docker's default bridge; if it
-    is not set, Docker selects it, usually 172.17.0.0/16.
-    """
+    """A machine with Docker and its applications."""
 
     kind: Literal["DockerStandaloneHost"] = Field("DockerStandaloneHost", description="DockerStandaloneHost")
     """A machine with Docker, without Kubernetes."""

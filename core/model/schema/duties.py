@@ -49,10 +49,7 @@ class DnsChallenge(Declared):
 
 
 class Acme(Declared):
-    """An ACME authority, whose terms of service the document's author accepts.
-
-    `ca` is the path of a PEM file on the operator's computer.
-    """
+    """An ACME authority, whose terms of service the document's author accepts."""
 
     email: str = Field(pattern=r"^[!-?A-~]+@[A-Za-z0-9.-]+$", max_length=254, description="an email address")
     """Your contact at the authority; setting it accepts the terms of service. Example: `ops@example.org`."""
@@ -107,10 +104,7 @@ Endpoint = Annotated[MirrorUrl, AfterValidator(_endpoint)]
 
 
 class Backups(Declared):
-    """The machines get the store's credentials; the passphrase stays with the operator.
-
-    `ca` is the path of a PEM file on the operator's computer.
-    """
+    """The machines get the store's credentials; the passphrase stays with the operator."""
 
     bucket: BucketUrl = Field(description=_BUCKET)
     """An existing bucket of an S3 store, and a folder in it: `s3://BUCKET/FOLDER`. Example: `s3://vault/shop`."""

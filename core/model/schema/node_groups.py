@@ -59,12 +59,7 @@ def pool_scheduling(pool: str, taints: Iterable[str]) -> dict[str, Any]:
 
 
 class NodeGroup(Declared):
-    """The fields that all node groups share.
-
-    `flavor`, `image` and `availability_zone` are options of clouds; the cluster's `instance` has their defaults.
-    `without` are names that the group's machines must not have. `taints` are added to those that control planes and
-    gateways have anyway, which only an empty list removes.
-    """
+    """The fields that all node groups share."""
 
     floating_ip: Boolean = Field(True, description=_FLAG)
     """On OpenStack, whether each machine gets an address that is reachable from outside."""

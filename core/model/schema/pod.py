@@ -36,12 +36,7 @@ Replicas = Annotated[
 
 
 class KubernetesPod(BaseComponent):
-    """A group of applications that share an address, with a number of `replicas`.
-
-    Its name is used for the workload and as a label's value, so it has at most 63 characters. With 0 replicas it is one
-    bare pod, which is not restarted on another machine. The default number depends on its volumes, which may come from
-    the catalogue: see `with_default_replicas`.
-    """
+    """Applications that share an address. The default of `replicas` is set late: see `with_default_replicas`."""
 
     IN_CLUSTER = True
 

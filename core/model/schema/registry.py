@@ -29,11 +29,7 @@ class MirrorLogin(Declared):
 
 
 class Registry(Declared):
-    """A private registry, a mirror for public ones, and their CA and credentials.
-
-    `ca` is the path of a PEM file on the operator's computer, which is read when it is needed. In a cluster,
-    `logins` serve all pods, and `credentials` those of the namespace `default`.
-    """
+    """A private registry, a mirror for public ones, and their CA and credentials."""
 
     host: RegistryHost | None = Field(
         None, description="the registry's host or host:port, without `https://` and without a path"

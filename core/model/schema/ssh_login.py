@@ -21,11 +21,7 @@ def root_unless_configured(fields: dict[str, Any]) -> str | None:
 
 
 class SshLogin(Declared):
-    """An SSH login with a pinned host key.
-
-    The private key is in `key_file`, decrypted with `passphrase`, or comes from the SSH `agent`. With `ssh_config` the
-    address is a host of ~/.ssh/config, whose entry provides everything that is not set here.
-    """
+    """An SSH login with a pinned host key."""
 
     address: Host
     """Where SSH connects to: an IP address or a host name. Example: `192.0.2.10`."""

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Annotated, Literal
 
-from fastapi import APIRouter, Body, Path, Query
+from fastapi import APIRouter, Path, Query
 from pydantic import BaseModel, Field
 
 from core.actions import ACTIONS, Action
@@ -112,13 +112,9 @@ def _target(component: str, part: str) -> str:
     return f"{component}/{part}" if part else component
 
 
-# The title, which is otherwise the parameter's name, is part of the released description of the API.
-_OptionalBody = Annotated[ActionRequest | None, Body(title="Request")]
-
-
 @router.post("/environments/{environment}/components/{component}/actions/{action}", status_code=202)
 async def start_action(
-    request: Member, queue: Queue, component: Component, action: ComponentAction, body: _OptionalBody = None
+    request: Member, queue: Queue, component: Component, action: ComponentAction, body: ActionRequest | None = None
 ) -> Task:
     """Queue an action."""
     body = body or ActionRequest()

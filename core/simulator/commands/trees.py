@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator
 
 from core.simulator.errors import MachineError, no_file
 from core.simulator.filesystem import Entry, Files, parent
+from core.simulator.listings import beside
 from core.simulator.shell.calls import Call
 from core.simulator.shell.scripts import script
 
@@ -61,10 +62,6 @@ def _available(call: Call) -> int:
     return 0 if full else machine.record.spec.disk - sum(entry.size for _, entry in machine.files.tree("/"))
 
 
-def _sibling(directory: str, suffix: str) -> str:
-    return f"{parent(directory)}/.{directory.rpartition('/')[2]}.{suffix}"
-
-
 def entries_of(files: Files, directory: str) -> Iterator[tuple[str, Entry]]:
     """The entries of a tree with the names that `find .` gives them."""
     if not files.is_directory(directory):
@@ -90,7 +87,7 @@ def _pack(files: Files, directory: str) -> bytes:
 
 
 def _unpack(files: Files, directory: str, content: bytes) -> None:
-    files.remove(incoming := _sibling(directory, "incoming"))
+    files.remove(incoming := beside(directory, "incoming"))
     create_parent(files, incoming)
     files.mkdir(incoming)
     with tarfile.open(fileobj=io.BytesIO(content)) as archive:
@@ -127,7 +124,7 @@ def _inspect(files: Files, *directories: str) -> str:
         if entry is None or entry.kind != "d":
             return "absent\n"
         content = "filled" if files.listing(directory) else "empty"
-        return f"{content} {entry.mode:o} {files.text(_sibling(directory, 'stamp')).strip()}\n"
+        return f"{content} {entry.mode:o} {files.text(beside(directory, 'stamp')).strip()}\n"
 
     return "".join(map(describe, directories))
 
@@ -137,7 +134,7 @@ def _used(files: Files, directory: str) -> str:
 
 
 def _discard(files: Files, directory: str) -> None:
-    files.remove(_sibling(directory, "incoming"))
+    files.remove(beside(directory, "incoming"))
 
 
 def _set_aside(files: Files, directory: str) -> str:
@@ -146,22 +143,22 @@ def _set_aside(files: Files, directory: str) -> str:
         aside = f"{directory}.before-{time.strftime('%Y%m%dT%H%M%S', time.gmtime())}.{time.time_ns() % 10**9:09}"
         files.move(directory, aside)
     files.remove(directory)
-    files.remove(_sibling(directory, "stamp"))
+    files.remove(beside(directory, "stamp"))
     return aside and f"{aside}\n"
 
 
 def _place(files: Files, directory: str, stamp: str = "") -> str:
     aside = _set_aside(files, directory)
     _stamp(files, directory, stamp)
-    files.move(_sibling(directory, "incoming"), directory)
+    files.move(beside(directory, "incoming"), directory)
     return aside
 
 
 def _remove(files: Files, directory: str) -> None:
-    for path in (directory, *(_sibling(directory, suffix) for suffix in ("stamp", "incoming", "list", "early"))):
+    for path in (directory, *(beside(directory, suffix) for suffix in ("stamp", "incoming", "list", "early"))):
         files.remove(path)
-    for copy in (_sibling(directory, f"copy-{place}") for place in (0, 1)):
-        for path in (copy, _sibling(copy, "stamp"), _sibling(copy, "early")):
+    for copy in (beside(directory, f"copy-{place}") for place in (0, 1)):
+        for path in (copy, beside(copy, "stamp"), beside(copy, "early")):
             files.remove(path)
 
 
@@ -177,7 +174,7 @@ def _estimate(files: Files, directory: str) -> str:
 
 
 def _stamp(files: Files, directory: str, stamp: str) -> None:
-    files.write(_sibling(directory, "stamp"), f"{stamp}\n")
+    files.write(beside(directory, "stamp"), f"{stamp}\n")
 
 
 def _create(files: Files, directory: str, stamp: str) -> None:
@@ -193,7 +190,7 @@ def create_parent(files: Files, directory: str) -> None:
 
 def _abandon(files: Files, directory: str) -> None:
     for suffix in ("early", "list"):
-        files.remove(_sibling(directory, suffix))
+        files.remove(beside(directory, suffix))
 
 
 _FUNCTIONS: dict[str, Callable[..., str | None]] = {

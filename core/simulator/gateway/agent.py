@@ -1,20 +1,25 @@
-"""The simulated gateway agent: watches the API, applies its file's rules, reloads HAProxy and writes its status."""
+"""The simulated gateway agent: watches the API, applies the real one's rules, reloads HAProxy and writes its status."""
 
 from __future__ import annotations
 
 import asyncio
 import json
 import ssl
-import time
 from contextlib import AsyncExitStack
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 from urllib.parse import urlsplit
 
+from core.agent.common.records import from_fields
+from core.agent.gateway.decisions import Publication, status_row
+from core.agent.gateway.decisions import publications as decide
+from core.agent.gateway.objects import gateways_of, service_of, slice_of
+from core.agent.gateway.rendering import FIRST_LINE, render_haproxy
+from core.agent.gateway.reports import Report, now, reports
+from core.agent.gateway.settings import GatewaySettings
 from core.simulator.addresses import SSH_PORT, host_of, socket_url
 from core.simulator.api_connection import api_server_behind
 from core.simulator.gateway.datagrams import Datagrams
-from core.simulator.gateway.rules import Publication, rules_of
 from core.simulator.gateway.watching import WatchedCollection, client_context
 from core.simulator.machine.program import Context, ProgramFailed, program
 
@@ -26,7 +31,6 @@ DEBOUNCE_SECONDS = 0.05
 
 _RESYNC_SECONDS = 10.0
 _GATEWAYS = "/api/v1/namespaces/kube-system/configmaps?fieldSelector=metadata.name%3Dgondolier-gateways"
-_FIRST_LINE = "# Written by gondolier's gateway agent"
 
 
 @program("agent-gateway", "gateway.py")
@@ -37,18 +41,14 @@ class GatewayAgent:
         self._context = context
         self._machine = context.machine
         context.require_agent()
-        self._rules = rules_of(self._machine.files, context.argv)
-        self._settings = self._read_settings(context.argv[-1])
+        self._fields = json.loads(self._file(context.argv[-1]))
+        self._settings = from_fields(GatewaySettings, self._fields)
         self._changed = asyncio.Event()
-        self._services = WatchedCollection("/api/v1/services", self._rules.service_of, self._changed.set)
+        self._services = WatchedCollection("/api/v1/services", service_of, self._changed.set)
         slices = "/apis/discovery.k8s.io/v1/endpointslices"
-        self._slices = WatchedCollection(slices, self._rules.slice_of, self._changed.set)
-        self._watched = [self._services, self._slices]
-        # Agents of earlier releases do not support load balancers.
-        self._gateways = None
-        if hasattr(self._rules, "reports"):
-            self._gateways = WatchedCollection(_GATEWAYS, self._rules.gateways_of, self._changed.set)
-            self._watched.append(self._gateways)
+        self._slices = WatchedCollection(slices, slice_of, self._changed.set)
+        self._gateways = WatchedCollection(_GATEWAYS, gateways_of, self._changed.set)
+        self._watched = [self._services, self._slices, self._gateways]
         self._reported: set[str] = set()
         self._datagrams = Datagrams(context)
         self._tasks: list[asyncio.Task[Any]] = []
@@ -62,8 +62,8 @@ class GatewayAgent:
         except ssl.SSLError as error:
             raise ProgramFailed(f"ssl.SSLError: {error}") from error
         current = self._machine.files.read(self._settings.haproxy_config) or b""
-        if not current.startswith(_FIRST_LINE.encode()):
-            self._write(self._settings.haproxy_config, self._rules.render_haproxy([], self._settings))
+        if not current.startswith(FIRST_LINE.encode()):
+            self._write(self._settings.haproxy_config, render_haproxy([], self._settings))
         self._tasks = [self._machine.spawn(self._work(), "gateway agent")]
 
     async def stop(self) -> None:
@@ -110,11 +110,11 @@ class GatewayAgent:
             await asyncio.sleep(DEBOUNCE_SECONDS * self._context.world.pace)
             self._changed.clear()
 
-    async def _report(self, session: ClientSession, reports: list[Any]) -> None:
+    async def _report(self, session: ClientSession, wanted: list[Report]) -> None:
         from aiohttp import ClientError
 
-        self._reported &= {report.key for report in reports}
-        for report in [pending for pending in reports if pending.key not in self._reported]:
+        self._reported &= {report.key for report in wanted}
+        for report in [pending for pending in wanted if pending.key not in self._reported]:
             url, headers = f"{self._server()}{report.path}", {"Content-Type": report.content_type}
             try:
                 async with (
@@ -128,22 +128,17 @@ class GatewayAgent:
                 self._context.log(f"error: reports were not sent: {error}")
                 return
 
-    async def _serve(self) -> list[Any]:
+    async def _serve(self) -> list[Report]:
         """Publish the Services that the rules select, and return the reports for the API."""
         services = list(self._services.objects.values())
         addresses: dict[str, str] = {}
-        for gateways in self._gateways.objects.values() if self._gateways else ():
+        for gateways in self._gateways.objects.values():
             services, addresses = gateways.view(services), gateways.addresses
-        # A machine may have the agent of an earlier release, which lacks these parameters.
-        wanted = {"balancing": bool(addresses), "open_ports": getattr(self._settings, "open_ports", ())}
-        options: dict[str, Any] = {name: value for name, value in wanted.items() if value}
-        publications = self._rules.publications(
-            services,
-            self._slices.objects.values(),
-            self._settings.reserved_ports,
-            {SSH_PORT},
-            **options,
-        )
+        # An agent of 0.5.0 or earlier has no `open_ports`, and serves every Service of the namespace default.
+        asked = [f"{number}/{protocol}" for service in services for _, number, protocol in service.ports]
+        open_ports = self._fields.get("open_ports", asked)
+        slices, reserved = self._slices.objects.values(), self._settings.reserved_ports
+        publications = decide(services, slices, reserved, {SSH_PORT}, bool(addresses), open_ports=open_ports)
         served = [publication for publication in publications if publication.state == "served"]
         await self._publish([publication for publication in served if publication.protocol == "TCP"])
         unavailable = await self._datagrams.update_ports(
@@ -160,20 +155,18 @@ class GatewayAgent:
                 publications, key=lambda publication: (publication.namespace, publication.name, publication.port)
             )
         ]
-        self._status["services"] = [self._rules._row(publication) for publication in publications]
-        return (
-            list(self._rules.reports(services, publications, self._settings.node, addresses)) if self._gateways else []
-        )
+        self._status["services"] = [status_row(publication) for publication in publications]
+        return list(reports(services, publications, self._settings.node, addresses))
 
     async def _publish(self, publications: list[Publication]) -> None:
-        text = self._rules.render_haproxy(publications, self._settings)
+        text = render_haproxy(publications, self._settings)
         path = self._settings.haproxy_config
         if self._machine.files.read(path) == text.encode() and all(map(self._is_listening, publications)):
             return
         self._write(path, text)
         self._status["errors"] = await self._machine.units.reload_or_restart("haproxy.service")
         self._status["reloads"] += 1
-        self._status["last_reload"] = {"at": _now(), "reason": "services or endpoints changed"}
+        self._status["last_reload"] = {"at": now(), "reason": "services or endpoints changed"}
         self._context.log("reload: services or endpoints changed")
 
     def _is_listening(self, publication: Publication) -> bool:
@@ -182,21 +175,13 @@ class GatewayAgent:
     def _write_status(self) -> None:
         error = next((watched.error for watched in self._watched if watched.error), "")
         if not self._connected[0] or self._connected[1] == bool(error):
-            self._connected = (_now(), not error)
+            self._connected = (now(), not error)
             message = "the API is connected" if not error else "the API is away: the last good configuration stays"
             self._context.log(message)
         since, connected = self._connected
         api = {"connected": connected, "since": since, "error": error}
-        self._status |= {"api": api, "updated": _now(), "node": self._settings.node}
+        self._status |= {"api": api, "updated": now(), "node": self._settings.node}
         self._write(f"{self._settings.state_dir}/status.json", json.dumps(self._status, indent=1) + "\n")
-
-    def _read_settings(self, path: str) -> Any:
-        document = json.loads(self._file(path))
-        fields = self._rules.Settings.__dataclass_fields__
-        values = {name: value for name, value in document.items() if name in fields}
-        return self._rules.Settings(
-            **{name: tuple(value) if isinstance(value, list) else value for name, value in values.items()}
-        )
 
     def _file(self, path: str) -> bytes:
         content = self._machine.files.read(path)
@@ -208,12 +193,8 @@ class GatewayAgent:
         self._machine.files.write(path, text.encode())
 
 
-def _with_availability(publication: Any, unavailable: set[int]) -> Any:
+def _with_availability(publication: Publication, unavailable: set[int]) -> Publication:
     if publication.state != "served" or publication.port not in unavailable:
         return publication
     message = f"HAProxy was reloaded but does not listen on {publication.port}: see its journal"
     return replace(publication, state="invalid", message=message)
-
-
-def _now() -> str:
-    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())

@@ -9,18 +9,17 @@ from __future__ import annotations
 import asyncio
 import base64
 import json
-import math
 import shutil
 import tempfile
 import threading
 from collections import defaultdict
-from collections.abc import Callable, Coroutine, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from http.client import HTTPSConnection
 from pathlib import Path
 from types import SimpleNamespace
-from typing import Any, TypeVar
+from typing import Any
 from urllib.parse import urlsplit
 
 import yaml
@@ -32,19 +31,17 @@ from core.agent.backups.repository import Writer
 from core.agent.backups.restic import NO_REPOSITORY, Restic, ResticError
 from core.agent.backups.service import BackupService, Outcome, Postponed
 from core.agent.backups.settings import FOLDER, SETTINGS, BackupSettings, decode_settings
-from core.agent.backups.sources import Found, Source, docker_volumes, host_paths
+from core.agent.backups.sources import Source, Volumes, docker_volumes, host_paths
 from core.agent.common.kubernetes import Api
 from core.agent.rehearsals.jobs import Question, Survey
 from core.simulator import rehearsals
 from core.simulator.addresses import host_of, socket_url
-from core.simulator.errors import MachineError
-from core.simulator.filesystem import Entry, parent
+from core.simulator.filesystem import Entry
 from core.simulator.gateway.watching import client_context
-from core.simulator.listings import listed_entry
+from core.simulator.listings import beside, listed_entry
 from core.simulator.machine.program import Context, program
+from core.simulator.programs.agent_services import AgentService, ThreadMachine, Work
 from core.support.scratch import scratch_directory
-
-T = TypeVar("T")
 
 _TICK = 0.25
 
@@ -55,24 +52,14 @@ Tree = list[tuple[str, Entry]]
 
 
 @program("agent-backups", "core.cluster.agent.gondolier_backup.main")
-class Backups:
+class Backups(AgentService):
     """Runs the service in a thread, because restic and its requests block."""
 
-    def __init__(self, context: Context) -> None:
-        self._context = context
-        self._task: asyncio.Task[None] | None = None
-
-    async def start(self) -> None:
-        if self._context.argv[-1] == "clean-up":
-            return
-        self._context.require_agent()
-        self._context.require_files(SETTINGS)
-        settings = decode_settings(self._context.machine.files.text(SETTINGS))
-        self._task = self._context.machine.spawn(_run(settings, _Saver(self._context, settings)), "backups")
-
-    async def stop(self) -> None:
-        if self._task is not None:
-            self._task.cancel()
+    def _work(self) -> Work:
+        if self._context.argv[-1] != "clean-up":
+            self._context.require_files(SETTINGS)
+            settings = decode_settings(self._files.text(SETTINGS))
+            yield _run(settings, _Saver(self._context, settings))
 
 
 async def _run(settings: BackupSettings, saver: _Saver) -> None:
@@ -85,33 +72,15 @@ async def _run(settings: BackupSettings, saver: _Saver) -> None:
         saver.is_stopped = True
 
 
-class _Saver:
-    """Implements the service's `Machine`, for calls from its thread. Once it `is_stopped`, they change nothing."""
+class _Saver(ThreadMachine):
+    """Implements `SavingMachine`."""
 
     def __init__(self, context: Context, settings: BackupSettings) -> None:
-        self._context, self._machine, self._files = context, context.machine, context.machine.files
-        self._settings, self._loop = settings, asyncio.get_running_loop()
-        self.is_stopped = False
-
-    def now(self) -> float:
-        return self._machine.clock()
-
-    def read(self, path: str) -> str:
-        return self._files.text(path)
-
-    def age(self, path: str) -> float:
-        entry = self._files.entry(path)
-        return self._machine.clock() - entry.modified if entry else math.inf
-
-    def write(self, path: str, text: str) -> None:
-        self._call(lambda: self._files.write(path, text))
+        super().__init__(context)
+        self._settings = settings
 
     def remove(self, path: str) -> None:
         self._call(lambda: self._files.remove(path))
-
-    def log(self, line: str) -> None:
-        if not self.is_stopped:
-            self._loop.call_soon_threadsafe(self._context.log, line)
 
     def publish(self, status: str) -> None:
         if self._settings.role != "docker-host":
@@ -159,7 +128,7 @@ class _Saver:
         outcome.volumes = [volume.name for volume in volumes]
         return outcome
 
-    def _new_part(self, time: int, present: Found) -> Any:
+    def _new_part(self, time: int, present: Volumes) -> Any:
         settings, keys = self._settings, (*present.declared, *(source.key for source in present.sources))
         part = Part("", settings.identity, settings.component, settings.machine, time, self.now())
         origin = self._machine.record.machine_id
@@ -185,7 +154,7 @@ class _Saver:
         return node
 
     def _stamp(self, directory: str) -> int:
-        moment = self._files.text(_sibling(directory, "stamp")).partition(" ")[0].strip()
+        moment = self._files.text(beside(directory, "stamp")).partition(" ")[0].strip()
         return int(moment) if moment.isdecimal() else 0
 
     def _api(self, kubeconfig: str) -> Any:
@@ -222,7 +191,7 @@ class _Saver:
         """A volume's entries by their paths below it; none if it is missing, or waits for its data."""
         directory = source.directory
         names = self._files.listing(directory)
-        if names == [".gondolier.incoming"] or (not names and self._files.exists(_sibling(directory, "incoming"))):
+        if names == [".gondolier.incoming"] or (not names and self._files.exists(beside(directory, "incoming"))):
             outcome.omitted[source.name] = reason = "its restore or move is not finished"
             outcome.failures.append(f"{source.key}: {reason}")
             return []
@@ -274,27 +243,6 @@ class _Saver:
         if status:
             raise OSError(output.strip().rpartition("\n")[2].removeprefix("Error: "))
         return output
-
-    def _call(self, work: Callable[[], T]) -> T:
-        async def call() -> T:
-            return work()
-
-        return self._on_loop(call)
-
-    def _on_loop(self, work: Callable[[], Coroutine[Any, Any, T]]) -> T:
-        self._require_running()
-        try:
-            return asyncio.run_coroutine_threadsafe(work(), self._loop).result(timeout=30)
-        except MachineError as error:
-            raise OSError(str(error)) from error
-
-    def _require_running(self) -> None:
-        if self.is_stopped:
-            raise OSError("the service was stopped")
-
-
-def _sibling(directory: str, suffix: str) -> str:
-    return f"{parent(directory)}/.{directory.rpartition('/')[2]}.{suffix}"
 
 
 def _content(path: str, entry: Entry) -> bytes:

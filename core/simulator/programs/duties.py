@@ -7,12 +7,12 @@ from __future__ import annotations
 
 import asyncio
 import json
-import math
 import threading
 import time
-from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import partial
 from http.client import HTTPSConnection
-from typing import Any, TypeVar
+from typing import Any
 from urllib.parse import urlsplit
 
 from core.agent.alerts import settings as alerting
@@ -27,14 +27,12 @@ from core.agent.common.disk_space import Disk
 from core.agent.common.kubernetes import AnyApi, Api
 from core.agent.common.probe import Answer, Request
 from core.simulator.addresses import host_of, socket_url
-from core.simulator.errors import MachineError
 from core.simulator.gateway.watching import client_context
 from core.simulator.machine.machine import Machine
 from core.simulator.machine.probing import answer_of
 from core.simulator.machine.program import Context, program
 from core.simulator.network.tls import LIFETIME, new_pair
-
-T = TypeVar("T")
+from core.simulator.programs.agent_services import AgentService, ThreadMachine, Work
 
 _FOLDER, _HOST_SETTINGS = "/etc/kubernetes/acme", "/etc/gondolier/alerts.json"
 _KEYS = (f"{_FOLDER}/ca.crt", "/etc/kubernetes/pki/acme.crt", "/etc/kubernetes/pki/acme.key")
@@ -71,43 +69,24 @@ class _Ordering:
         return {certificate_name(self._settings.directory, host): record}, ""
 
 
-class _Watched:
-    """A machine for the duty that sends alerts, which calls from its own thread."""
+class _Watched(ThreadMachine):
+    """Implements `WatchedMachine`."""
 
     def __init__(self, context: Context, ledger: str) -> None:
-        self._context, self._machine, self._ledger = context, context.machine, ledger
-        self._loop = asyncio.get_running_loop()
-
-    def log(self, text: str) -> None:
-        self._loop.call_soon_threadsafe(self._context.log, text)
-
-    def now(self) -> float:
-        return self._machine.clock()
-
-    def read(self, path: str) -> str:
-        return self._machine.files.text(path)
-
-    def age(self, path: str) -> float:
-        entry = self._machine.files.entry(path)
-        return self._machine.clock() - entry.modified if entry else math.inf
+        super().__init__(context)
+        self._ledger = ledger
 
     def load(self) -> str:
         return self.read(self._ledger)
 
     def save(self, ledger: str) -> None:
-        async def write() -> None:
-            self._machine.files.write(self._ledger, ledger)
-
-        try:
-            self._on_loop(write())
-        except MachineError as error:
-            raise OSError(str(error)) from error
+        self.write(self._ledger, ledger)
 
     def disks(self, paths: Sequence[str]) -> list[Disk]:
         return [_disk(self._machine, tuple(paths))]
 
     def visit(self, requests: Sequence[Request]) -> list[Answer]:
-        return [self._on_loop(answer_of(self._machine, request)) for request in requests]
+        return [self._on_loop(partial(answer_of, self._machine, request)) for request in requests]
 
     def is_alive(self, address: str) -> bool:
         return (peer := self._context.world.machine_at(address)) is not None and peer.powered
@@ -115,9 +94,6 @@ class _Watched:
     def call(self, url: str, body: bytes | None, headers: Mapping[str, str]) -> int:
         self.log("simulated: GET of the heartbeat" if body is None else f"simulated: POST {body.decode()}")
         return 200
-
-    def _on_loop(self, work: Coroutine[Any, Any, T]) -> T:
-        return asyncio.run_coroutine_threadsafe(work, self._loop).result(timeout=10)
 
 
 class _Kubelet(Api):
@@ -140,28 +116,17 @@ def _disk(machine: Machine, paths: tuple[str, ...]) -> Disk:
 
 
 @program("agent-duties", "core.cluster.agent.duties", "gondolier_acme")
-class Duties:
-    """Runs each duty in a thread, because their requests block. The units of earlier releases have other names."""
+class Duties(AgentService):
+    """Runs each duty in a thread, because their requests block."""
 
-    def __init__(self, context: Context) -> None:
-        self._context, self._files = context, context.machine.files
-        self._tasks: list[asyncio.Task[None]] = []
-
-    async def start(self) -> None:
-        self._context.require_agent()
-        duties = self._of_host() if "alerts" in self._context.unit else self._of_control_plane()
-        self._tasks = [self._context.machine.spawn(_run(duty), "a duty") for duty in list(duties)]
-
-    async def stop(self) -> None:
-        for task in self._tasks:
-            task.cancel()
+    def _work(self) -> Work:
+        return map(_run, list(self._of_host() if "alerts" in self._context.unit else self._of_control_plane()))
 
     def _of_host(self) -> Iterator[Any]:
         self._context.require_files(_HOST_SETTINGS)
         settings = alerting.AlertSettings(**json.loads(self._files.text(_HOST_SETTINGS)))
         machine = _Watched(self._context, "/var/lib/gondolier-alerts/ledger.json")
-        engine = str(self._context.machine.ports.sockets.get("/run/docker.sock"))
-        yield Alerts(settings, machine, DockerHost(settings, machine, engine), machine.log)
+        yield Alerts(settings, machine, DockerHost(settings, machine, self._engine), machine.log)
 
     def _of_control_plane(self) -> Iterator[Any]:
         self._context.require_files(*_KEYS)

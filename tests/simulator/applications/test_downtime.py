@@ -37,7 +37,7 @@ NAMES = {"web", "db", "box/files", "shop"}
 
 @pytest.fixture
 def little_patience(monkeypatch: pytest.MonkeyPatch) -> None:
-    for name in ("OWED_SECONDS", "CHANGED_SECONDS", "OTHER_SECONDS"):
+    for name in ("RECOVERY_SECONDS", "CHANGED_SECONDS", "OTHER_SECONDS"):
         monkeypatch.setattr(awaiting, name, 2.0)
 
 

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from core.agent.gateway import decisions, objects
+from core.agent.gateway.rendering import render_haproxy
+from core.agent.gateway.settings import GatewaySettings
 from core.simulator.gateway.haproxy import parse_configuration
-from core.simulator.gateway.rules import rules_of
 
 
 def service(name: str, port: int) -> dict[str, object]:
@@ -24,18 +26,17 @@ def slice_of(name: str, *addresses: str) -> dict[str, object]:
 
 
 def test_haproxy_serves_what_the_agent_publishes() -> None:
-    rules = rules_of(None, ["agent.pyz", "gateway"])
-    settings = rules.Settings(server="https://x", ca="", cert="", key="", node="gateway-1")
-    services = [rules.service_of(service("web", 8080)), rules.service_of(service("db", 5432))]
-    slices = [rules.slice_of(slice_of("web", "192.168.0.1", "192.168.0.2"))]
-    publications = rules.publications(services, slices, ("22",), {2022}, open_ports=("8080/TCP", "5432/TCP"))
+    settings = GatewaySettings(server="https://x", ca="", cert="", key="", node="gateway-1")
+    services = [objects.service_of(service("web", 8080)), objects.service_of(service("db", 5432))]
+    slices = [objects.slice_of(slice_of("web", "192.168.0.1", "192.168.0.2"))]
+    publications = decisions.publications(services, slices, ("22",), {2022}, open_ports=("8080/TCP", "5432/TCP"))
     served = [publication for publication in publications if publication.state == "served"]
 
     assert [(publication.port, publication.state) for publication in publications] == [
         (5432, "no endpoints"),
         (8080, "served"),
     ]
-    assert parse_configuration(rules.render_haproxy(served, settings)) == {
+    assert parse_configuration(render_haproxy(served, settings)) == {
         8080: (("192.168.0.1", 80), ("192.168.0.2", 80)),
     }
-    assert parse_configuration(rules.render_haproxy([], settings)) == {}
+    assert parse_configuration(render_haproxy([], settings)) == {}

@@ -17,7 +17,7 @@ from core.agent.backups.machine import BackupMachine
 from core.agent.backups.parts import backup_at, backup_times
 from core.agent.backups.restic import Restic
 from core.agent.backups.settings import FOLDER, BackupSettings, Repository
-from core.agent.backups.sources import Found, Source
+from core.agent.backups.sources import Source, Volumes
 
 needs_restic = pytest.mark.skipif(
     shutil.which("restic") is None or os.geteuid() != 0, reason="needs root, and restic: .ci/setup"
@@ -39,8 +39,8 @@ class Host(BackupMachine):
         super().__init__(self.settings, "restic", root)
         self.saver.reserve = 0
 
-    def volumes(self) -> Found:
-        return Found([Source("volume", path.name, str(path)) for path in sorted(self.root.glob("volumes/[!.]*"))])
+    def volumes(self) -> Volumes:
+        return Volumes([Source("volume", path.name, str(path)) for path in sorted(self.root.glob("volumes/[!.]*"))])
 
     def volume(self, name: str) -> Path:
         (directory := self.root / "volumes" / name).mkdir(exist_ok=True)

@@ -17,7 +17,6 @@ from core.agent.backups.parts import (
     decode_snapshot,
     encode_tag,
     expired,
-    is_complete,
 )
 
 DAY = 86400
@@ -119,3 +118,8 @@ def test_a_snapshot_is_complete_only_with_the_counts_of_its_tag() -> None:
     assert decoded(Counts(3, 9, 1)) == decoded(Counts(3, 9)) == (part, True)
     assert decoded(Counts(3, 9, 2)) == decoded(None) == (part, False)
     assert [decode_snapshot({"id": "x", "tags": tags}) for tags in (None, ["gondolier-part-1=abc"])] == [None, None]
+
+
+def is_complete(parts, time):
+    """Whether the backup of a time has to take nothing from an earlier one."""
+    return {part.time for part in backup_at(parts, time)} == {time}

@@ -12,7 +12,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from core.agent.backups.sources import Found, Source
+from core.agent.backups.sources import Source, Volumes
 from core.agent.volumes import copier, holding, local_copy, transfer, trees
 from core.agent.volumes.trees import Changed
 from tests.unit.agent.freezing import node, until
@@ -36,7 +36,7 @@ def to_a_file(node, monkeypatch):
 def to_a_bucket(node, monkeypatch):
     host = Host(node.folder / "host")
     host.saver.freezer = node.freezer
-    outcome = host.saver.save(1, Found([Source("volume", "data", str(node.volume))]), lambda: False)
+    outcome = host.saver.save(1, Volumes([Source("volume", "data", str(node.volume))]), lambda: False)
     if outcome.failures:
         raise Changed(outcome.failures[0])
     return host.restored("data")

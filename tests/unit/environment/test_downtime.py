@@ -11,7 +11,7 @@ import pytest
 from core.engine.downtime import Downtime, combined, summarized
 from core.engine.step import Change
 from core.environment.downtime.activity import Activity, activity_of, doing
-from core.environment.downtime.awaiting import CHANGED_SECONDS, SERVED_BEFORE_SECONDS, FinalWait, TargetState
+from core.environment.downtime.awaiting import CHANGED_SECONDS, RECOVERY_SECONDS, FinalWait, TargetState
 from core.environment.downtime.sampling import Sampler, interval_for
 from core.environment.downtime.tally import Tally
 from core.environment.downtime.targets import PublishedPort, Reply, Target, port_names, port_of
@@ -56,14 +56,14 @@ async def test_a_slow_port_is_asked_less_often_than_the_others() -> None:
     ]
 
     class Answering:
-        async def ask_here(self, targets: list[Target], *_: float, **__: bool) -> dict[Target, Reply]:
+        async def ask_outside(self, targets: list[Target], *_: float, **__: bool) -> dict[Target, Reply]:
             asked.update(target.route.component for target in targets)
             return {target: Reply(target.route != route, seconds=5 * (target.route == route)) for target in targets}
 
-        ask_there = ask_here
+        ask_machines = ask_outside
 
     sampler = Sampler(Answering(), lambda *_: None)
-    sampler.was_served_outside |= {*targets}
+    sampler.seen_outside |= {*targets}
     sampler.include(targets)
     running = asyncio.create_task(sampler.run())
     while asked["x"] < 12:
@@ -143,7 +143,7 @@ def waited(awaited: TargetState, *replies: tuple[Reply | None, Reply | None]) ->
 @pytest.mark.parametrize(
     ("replies", "seconds", "text", "is_lost"),
     [
-        ([(BAD, BAD)], SERVED_BEFORE_SECONDS, "db no longer answers at gateway-1: its cause", True),
+        ([(BAD, BAD)], RECOVERY_SECONDS, "db no longer answers at gateway-1: its cause", True),
         ([(BAD, BAD), (GOOD, None)], CHANGED_SECONDS, "db answers only some requests at gateway-1: its cause", False),
         ([(BAD, GOOD)], CHANGED_SECONDS, "db answers on gateway-1, but no longer from this computer", False),
         ([(None, None)], CHANGED_SECONDS, "db could not be asked on gateway-1", False),
@@ -152,20 +152,20 @@ def waited(awaited: TargetState, *replies: tuple[Reply | None, Reply | None]) ->
 def test_only_silence_where_there_was_an_answer_fails_a_run(
     replies: list[tuple[Reply | None, Reply | None]], seconds: float, text: str, is_lost: bool
 ) -> None:
-    wait = waited(TargetState(SERVED_BEFORE_SECONDS, served_before=True, was_served_outside=True), *replies)
+    wait = waited(TargetState(RECOVERY_SECONDS, served_before=True, seen_outside=True), *replies)
     [problem] = wait.problems({ONE.port: "its cause"})
     assert (problem.text[: len(text)], problem.is_lost) == (text, is_lost)
     assert seconds <= wait.elapsed <= seconds + 1
 
 
 def test_a_late_answer_is_confirmed_like_an_early_one() -> None:
-    wait = waited(TargetState(SERVED_BEFORE_SECONDS, served_before=True), *[(None, BAD)] * 100, *[(None, GOOD)] * 100)
+    wait = waited(TargetState(RECOVERY_SECONDS, served_before=True), *[(None, BAD)] * 100, *[(None, GOOD)] * 100)
     assert (wait.elapsed, wait.problems({})) == (102, [])
 
 
 def test_three_answers_in_a_row_end_the_wait() -> None:
     wait = waited(
-        TargetState(SERVED_BEFORE_SECONDS, served_before=True),
+        TargetState(RECOVERY_SECONDS, served_before=True),
         *((None, reply) for reply in (GOOD, GOOD, BAD, GOOD, GOOD)),
     )
     assert (wait.elapsed, wait.problems({})) == (5, [])

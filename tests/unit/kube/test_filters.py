@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from core.api.live.filters import fuzzy, parse_filter
+from core.api.live.filters import parse_filter
 from core.api.live.selectors import Requirement, parse_selector, selector_text, selects
 from core.support.errors import Refusal
 
@@ -38,12 +38,12 @@ def test_the_inverse_matches_the_complement(word: str, line: str) -> None:
 
 @given(st.lists(_WORDS, min_size=1), st.text(max_size=3))
 def test_fuzzy_filters_allow_gaps(parts: list[str], between: str) -> None:
-    assert fuzzy("".join(parts), between.join(parts))
+    assert parse_filter(f"-f {''.join(parts)}").matches(between.join(parts))
 
 
 @given(_WORDS)
 def test_fuzzy_filters_need_every_letter(word: str) -> None:
-    assert not fuzzy(f"{word}#", word)
+    assert not parse_filter(f"-f {word}#").matches(word)
     assert parse_filter(f"-f {word}").matches(word)
 
 

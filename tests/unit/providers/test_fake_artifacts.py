@@ -7,9 +7,10 @@ from pathlib import Path
 import pytest
 
 from core.machines.artifacts import version_table
-from core.machines.artifacts.checks import program_architecture
+from core.machines.artifacts.checks import check_architecture
 from core.machines.state import Binary
 from core.providers.simulated.artifacts import FakeArtifacts
+from core.support.errors import Refusal
 
 SHARED = {"kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy", "kubectl"}
 TABLE = version_table()
@@ -37,7 +38,8 @@ async def test_the_programs_of_an_archive_are_for_the_machines_architecture(tmp_
     for name, version in (("etcd", "3.6.16"), ("cni-plugins", "1.9.1")):
         member = "etcdctl" if name == "etcd" else "bridge"
         (program,) = await artifacts.programs(Binary("/usr/local/bin/x", name, version, member), "aarch64")
-        assert program_architecture(program.local) == "arm64"
+        with pytest.raises(Refusal, match="is built for arm64"):
+            check_architecture(program.local, "amd64", name)
     await artifacts.close()
 
 

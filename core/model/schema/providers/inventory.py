@@ -27,13 +27,7 @@ class _Named(Declared):
 
 
 class InventoryMachine(SshLogin, _Named):
-    """An existing machine with a pinned host key.
-
-    Without `roles` it can have any role; one with only the role `jump` never becomes a node. `jump` names the machine
-    of the same inventory through which this one is reached. SSH answers at `address`; `node_address` is the address
-    that the other machines use, if it is different. `sudo_password` is needed if sudo asks the user for a password.
-    The others' WireGuard reaches a machine behind NAT at its `wireguard_address`.
-    """
+    """An existing machine with a pinned host key."""
 
     user: Line | None = Field(
         default_factory=root_unless_configured, description="the name of a user who may become root"

@@ -22,11 +22,7 @@ PublicService = Literal["LoadBalancer", "NodePort"]
 
 
 class Kubeconfig(ProviderModel):
-    """An existing cluster, identified by a kubeconfig context.
-
-    By default, the kubeconfig is the one that kubectl uses, and the namespace that of the context. `publish` is the
-    type of the Services for ports of scope public.
-    """
+    """An existing cluster, identified by a kubeconfig context."""
 
     HAS_CLUSTER: ClassVar[bool] = True
     LIMITS_CLOUD_SCOPE: ClassVar[bool] = False

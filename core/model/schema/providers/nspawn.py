@@ -20,10 +20,7 @@ _RESERVED = 3
 
 
 class Nspawn(ProviderModel):
-    """Machines on the local host with systemd-nspawn.
-
-    `image` is a root archive or directory; by default, debootstrap creates one. `memory` and `cpus` limit each machine.
-    """
+    """Machines on the local host with systemd-nspawn."""
 
     FIXED: ClassVar[tuple[str, ...]] = ("subnet", "bridge")
 

@@ -30,12 +30,7 @@ class Bastion(SshLogin):
 
 
 class OpenStack(ProviderModel):
-    """Servers of an OpenStack project; flavor, image, key pair and zone are defaults for every machine.
-
-    `cloud` is an entry of clouds.yaml. Without `network`, the environment gets its own network with `subnet`, attached
-    to `router` or to its own router. The networks in `access` can use SSH and the API, those in `public_access` the
-    ports of scope public. `reach` is how the operator reaches the machines.
-    """
+    """Servers of an OpenStack project; flavor, image, key pair and zone are defaults for every machine."""
 
     SERVES_CLUSTERS: ClassVar[bool] = True
     FIXED: ClassVar[tuple[str, ...]] = ("cloud", "region", "project", "network", "subnet", "router", "user")

@@ -14,8 +14,6 @@ from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.client.errors import NotFound
 from core.support.errors import Refusal
 
-_GIB = 1024**3
-
 Offer = TypeVar("Offer", Flavor, Image)
 
 
