@@ -132,3 +132,10 @@ environment_argument = click.argument("environment", shell_complete=complete_env
 def target_argument(metavar: str, targets: Targets, name: str = "target", **settings: Any) -> Callable[[Any], Any]:
     """An argument that names a component, or something in it."""
     return click.argument(name, metavar=metavar, shell_complete=completing(targets), **settings)
+
+
+def name_and_value(text: str) -> tuple[str, str]:
+    name, equals, value = text.partition("=")
+    if not equals:
+        raise click.UsageError(f"{text!r}: expected NAME=VALUE")
+    return name, value

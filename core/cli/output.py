@@ -99,11 +99,6 @@ def can_redraw() -> bool:
     return sys.stdout.isatty() and os.environ.get("TERM", "") not in ("", "dumb", "unknown")
 
 
-def clock(seconds: float) -> str:
-    """A time in seconds since the epoch, in the local zone."""
-    return time.strftime("%Y-%m-%d %H:%M", time.localtime(seconds))
-
-
 def columns(rows: Sequence[Sequence[str]]) -> list[str]:
     """Rows as lines with aligned columns; the first row is the header."""
     return aligned([[clean_line(cell) for cell in row] for row in rows])

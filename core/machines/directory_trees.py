@@ -56,8 +56,8 @@ async def find_trees(connection: Connection, directories: Sequence[str]) -> dict
 
 
 async def used_bytes(connection: Connection, directory: str) -> int:
-    """The disk space that a tree takes."""
-    return int((await run_on_tree(connection, "used", directory)).split()[0])
+    """The disk space that a tree takes; 0 if it is absent."""
+    return int(await run_on_tree(connection, "used", directory))
 
 
 async def free_bytes(connection: Connection, directory: str) -> int:

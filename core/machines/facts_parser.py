@@ -169,13 +169,13 @@ def _split_output(output: str) -> tuple[defaultdict[str, list[list[str]]], list[
             rows["sum"].append([line[:64], line[66:]])
     if not rows["clock"] or not rows["arch"]:
         raise ValueError("the output contains no clock or no architecture")
-    blocks = [dict(_property(line) for line in block.splitlines()) for block in units.strip().split("\n\n") if block]
-    return rows, blocks
+    return rows, unit_properties(units)
 
 
-def _property(line: str) -> tuple[str, str]:
-    name, _, value = line.partition("=")
-    return name, value
+def unit_properties(output: str) -> list[dict[str, str]]:
+    """The properties of each unit in the output of `systemctl show`."""
+    blocks = filter(None, output.strip().split("\n\n"))
+    return [dict(line.partition("=")[::2] for line in block.splitlines()) for block in blocks]
 
 
 def _path_facts(rows: Rows) -> dict[str, PathFact]:

@@ -6,6 +6,7 @@ import shlex
 from collections.abc import Iterator, Sequence
 
 from core.engine.step import Action, Change, Report
+from core.machines.facts_parser import unit_properties
 from core.machines.gauges import IMAGE_PULLS, run_watched
 from core.machines.observed import Facts, UnitFact
 from core.machines.scripts import script
@@ -132,13 +133,7 @@ async def systemctl(connection: Connection, commands: Sequence[str]) -> tuple[Bl
     completed = await run_watched(connection, _UNITS, IMAGE_PULLS, text, timeout=START_TIMEOUT)
     if completed.status:
         raise Trouble(f"systemctl failed: {last_lines(completed.stderr, 3)}", where=connection.name)
-    blocks = [block for block in completed.stdout.strip().split("\n\n") if block]
-    return [dict(_property(line) for line in block.splitlines()) for block in blocks], completed.stderr
-
-
-def _property(line: str) -> tuple[str, str]:
-    name, _, value = line.partition("=")
-    return name, value
+    return unit_properties(completed.stdout), completed.stderr
 
 
 async def _unit_failure(connection: Connection, name: str, block: dict[str, str]) -> Trouble:

@@ -6,6 +6,7 @@ import posixpath
 from collections.abc import Iterable, Iterator
 from typing import Any
 
+from core.model.images.facts import plain_path
 from core.model.schema.components import Component
 from core.model.schema.container import HostPathVolume
 from core.model.schema.declaration import Declaration
@@ -76,7 +77,7 @@ def _paths_of(component: Component) -> Iterator[str]:
     if isinstance(component, KubernetesPod | DockerStandaloneHost):
         volumes = (volume for application in component.applications for volume in application.volumes.values())
         yield from (
-            _plain(volume.path) for volume in volumes if isinstance(volume, HostPathVolume) and not volume.read_only
+            plain_path(volume.path) for volume in volumes if isinstance(volume, HostPathVolume) and not volume.read_only
         )
     elif isinstance(component, KubernetesManifest):
         yield from writable_host_paths(component.manifests)
@@ -97,14 +98,10 @@ def _written_by(spec: dict[str, Any]) -> Iterator[str]:
     written = [mount.get("name") for mount in mounts if not mount.get("readOnly")]
     for source in (volume.get("hostPath") for volume in _mappings(spec, "volumes") if volume.get("name") in written):
         if isinstance(source, dict) and isinstance(source.get("path"), str):
-            yield _plain(source["path"])
+            yield plain_path(source["path"])
 
 
 def _mappings(parent: dict[str, Any], key: str) -> list[dict[str, Any]]:
     """A custom resource may have anything under these keys."""
     items = parent.get(key)
     return [item for item in items if isinstance(item, dict)] if isinstance(items, list | tuple) else []
-
-
-def _plain(path: str) -> str:
-    return posixpath.normpath(f"/{path.lstrip('/')}")

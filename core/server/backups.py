@@ -34,6 +34,7 @@ from core.support.errors import Refusal, Trouble
 from core.support.programs import run
 from core.support.scratch import is_scratch, scratch_directory
 from core.support.startup import module_command
+from core.support.times import local_minute
 
 LABEL = "(server)"
 """In place of an environment's name, which it cannot be."""
@@ -161,7 +162,7 @@ def restore_server(file: Location, passphrase: str) -> str:
             empty.unlink()
         _extract(archive, home)
     _end_tasks()
-    written = time.strftime("%Y-%m-%d %H:%M", time.localtime(export.label.time))
+    written = local_minute(export.label.time)
     return f"the server is back as of {written}; tokens that were revoked since then are valid again"
 
 

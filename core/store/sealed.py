@@ -91,15 +91,11 @@ def read_key(file: BinaryIO, passphrase: str, context: bytes) -> Key:
     return key
 
 
-class Unsealer(io.RawIOBase):
-    """The clear text of the chunks from a file's position to its end, in any order; reading raises `Damaged`."""
+class RandomAccess(io.RawIOBase):
+    """A file of `_size` bytes, whose subclass reads from `_position`."""
 
-    def __init__(self, file: BinaryIO, key: Key) -> None:
-        self._file, self._key, self._start = file, key, file.tell()
-        sealed = file.seek(0, os.SEEK_END) - self._start
-        self._last = max(sealed - 1, 0) // (CHUNK + _TAG)
-        self._position, self._cached = 0, (-1, b"")
-        self._size = self._last * CHUNK + len(self._chunk(self._last))
+    _position: int
+    _size: int
 
     def readable(self) -> bool:
         return True
@@ -110,6 +106,17 @@ class Unsealer(io.RawIOBase):
     def seek(self, offset: int, whence: int = os.SEEK_SET) -> int:
         self._position = max(0, offset + (0, self._position, self._size)[whence])
         return self._position
+
+
+class Unsealer(RandomAccess):
+    """The clear text of the chunks from a file's position to its end, in any order; reading raises `Damaged`."""
+
+    def __init__(self, file: BinaryIO, key: Key) -> None:
+        self._file, self._key, self._start = file, key, file.tell()
+        sealed = file.seek(0, os.SEEK_END) - self._start
+        self._last = max(sealed - 1, 0) // (CHUNK + _TAG)
+        self._position, self._cached = 0, (-1, b"")
+        self._size = self._last * CHUNK + len(self._chunk(self._last))
 
     def readinto(self, buffer: Any) -> int:
         if self._position >= self._size:

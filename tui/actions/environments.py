@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from core.actions import action
+from core.support.times import local_time
 from tui.actions.deploying import Deployment, current_text
 from tui.actions.drafts import deploy_from_plan, open_form, resolve_stale_draft, show_draft, show_saved_draft
 from tui.dialogs.form import Field
@@ -169,7 +170,6 @@ async def runs(screen: MainView, offer: Offer) -> None:
 
 async def component_log(screen: MainView, offer: Offer) -> None:
     """Show the report lines about a component from all runs."""
-    from datetime import datetime
 
     from tui.dialogs.text import TextScreen
 
@@ -178,7 +178,7 @@ async def component_log(screen: MainView, offer: Offer) -> None:
 
     async def read() -> str:
         lines = await screen.shared.backend().runs.component_lines(environment, component.name)
-        times = (datetime.fromtimestamp(line.time).strftime("%Y-%m-%d %H:%M:%S") for line in lines)
+        times = (local_time(line.time) for line in lines)
         text = (f"{time}  {line.level:<7}  {line.text}" for time, line in zip(times, lines, strict=True))
         return "\n".join(text) or "no reports yet"
 

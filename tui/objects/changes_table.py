@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from core.api.live.changes import Change, ChangesQuery, ChangeType, Timeline
+from core.support.times import local_time
 from tui.objects.live_table import STATE_OF
 from tui.objects.usage_columns import sparkline
 from tui.widgets.glyphs import Glyphs, State
@@ -214,7 +215,7 @@ def errors_text(timeline: Timeline) -> str:
 
 def change_text(change: Change) -> str:
     """All that is known about a change, with its fields as a diff."""
-    moment = datetime.fromtimestamp(change.time).strftime("%Y-%m-%d %H:%M:%S")
+    moment = local_time(change.time)
     pairs = [
         ("Object", f"{change.subject}{f' in {change.namespace}' if change.namespace else ''}, {change.cluster}"),
         ("What", f"{_LABELS[change.what]}{f', {change.count} times' if change.count > 1 else ''}"),

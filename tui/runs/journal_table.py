@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from datetime import datetime
 
 from core.api.live.writing import Undoable
 from core.api.operations import JournalEntry, Result
+from core.support.times import local_time
 from tui.widgets.glyphs import State
 from tui.widgets.table import Column, Table
 
@@ -70,7 +70,7 @@ def journal_table() -> Table[JournalRow]:
         [
             Column(
                 "WHEN",
-                lambda row, now: _moment(row.entry.started),
+                lambda row, now: local_time(row.entry.started),
                 lambda row: (-row.entry.started,),
                 falling=True,
                 ages=True,
@@ -91,23 +91,19 @@ def journal_table() -> Table[JournalRow]:
 def entry_text(entry: JournalEntry) -> str:
     """All details of an action, with its complete error and the equivalent command."""
     no_time = "still running" if entry.result == "running" else "unknown"
-    ended = no_time if entry.ended is None else _moment(entry.ended)
+    ended = no_time if entry.ended is None else local_time(entry.ended)
     lines = [
         f"Action:       {entry.action}",
         f"Object:       {entry.subject}",
         f"Where:        {_place(entry)}",
         f"User:         {entry.user}",
-        f"Started:      {_moment(entry.started)}",
+        f"Started:      {local_time(entry.started)}",
         f"Ended:        {ended}",
         f"Result:       {entry.result}",
         f"Message:      {entry.text}",
         f"Command:      {entry.command}",
     ]
     return "\n".join([*lines, *(["Error:", *entry.error.splitlines()] if entry.error else [])])
-
-
-def _moment(time: float) -> str:
-    return datetime.fromtimestamp(time).strftime("%Y-%m-%d %H:%M:%S")
 
 
 def _place(entry: JournalEntry) -> str:

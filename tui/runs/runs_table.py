@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from datetime import datetime
 
 from core.agent.common.periods import format_duration
 from core.api.status import DeploymentStatus
+from core.support.times import local_time
 from tui.runs.report import STATES
 from tui.widgets.table import Column, Table
 
@@ -42,7 +42,9 @@ def runs_table() -> Table[RunRow]:
             Column(
                 "RESULT", lambda row, now: row.deployment.state, lambda row: (row.deployment.state,), shows_state=True
             ),
-            Column("STARTED", lambda row, now: _moment(row.deployment.started), lambda row: (row.deployment.started,)),
+            Column(
+                "STARTED", lambda row, now: local_time(row.deployment.started), lambda row: (row.deployment.started,)
+            ),
             Column("TOOK", _took, lambda row: (row.deployment.ended or 0,), right=True, ages=True),
             Column("BY", lambda row, now: row.deployment.owner, lambda row: (row.deployment.owner,)),
         ],
@@ -53,7 +55,3 @@ def runs_table() -> Table[RunRow]:
 def _took(row: RunRow, now: float) -> str:
     ended = row.deployment.ended
     return format_duration((ended if ended is not None else now) - row.deployment.started)
-
-
-def _moment(time: float) -> str:
-    return datetime.fromtimestamp(time).strftime("%Y-%m-%d %H:%M:%S")

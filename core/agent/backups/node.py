@@ -46,11 +46,11 @@ class Node:
             for volume, replica_set in self._used_volumes():
                 sets[_directory(volume)] = replica_set
                 if str(Path(_directory(volume)).parent) in self._roots:
-                    names[_directory(volume)] = [_claim(volume), volume["metadata"]["name"]]
+                    names[_directory(volume)] = [claim_or_name(volume), volume["metadata"]["name"]]
                 else:
                     driver = volume["spec"].get("csi", {}).get("driver")
                     reason = f"its data is with {driver}" if driver else "Gondolier did not create its volume"
-                    present.omitted[_claim(volume)] = reason
+                    present.omitted[claim_or_name(volume)] = reason
         for path in self.directories():
             claim, persistent_volume = names.get(str(path)) or _usual_names(path)
             source = Source("claim", claim, str(path), persistent_volume, _stamp(path), sets.get(str(path), ""))
@@ -96,10 +96,10 @@ class Node:
         return replace(
             etcd,
             claims=tuple(claim["metadata"]["uid"] for claim in claims),
-            local_volumes=tuple(_claim(volume) for volume in volumes if _directory(volume)),
+            local_volumes=tuple(claim_or_name(volume) for volume in volumes if _directory(volume)),
             places=tuple(f"{_node(each)}:{_directory(each)}" for each in (*volumes, *withdrawn) if _directory(each)),
             foreign_volumes=tuple(
-                _claim(each) for each in volumes if "claimRef" in each["spec"] and not _directory(each)
+                claim_or_name(each) for each in volumes if "claimRef" in each["spec"] and not _directory(each)
             ),
         )
 
@@ -122,7 +122,7 @@ def _directory(volume: JSON) -> str:
     return str((volume["spec"].get("hostPath") or volume["spec"].get("local") or {}).get("path", ""))
 
 
-def _claim(volume: JSON) -> str:
+def claim_or_name(volume: JSON) -> str:
     claim = volume["spec"].get("claimRef")
     return f"{claim['namespace']}/{claim['name']}" if claim else str(volume["metadata"]["name"])
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
@@ -17,6 +16,7 @@ from core.cli.backups.passphrase import passphrase_option, passphrase_source, re
 from core.cli.backups.rehearsal import print_rehearsal
 from core.cli.output import columns, print_progress, say
 from core.cli.running import FAILED, json_option, print_json, print_result, run, stop
+from core.support.times import local_time
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
@@ -97,7 +97,7 @@ def _row(backup: BackupFile, verify: bool) -> tuple[str, ...]:
     size, state = size_text(backup.size), "failed" if backup.problem else "verified" if verify else "unverified"
     if (label := backup.label) is None:
         return str(backup.path), "?", "?", size, "?", "?", state, "?"
-    timestamp = time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(label.time))
+    timestamp = local_time(label.time)
     return (
         str(backup.path),
         label.environment,

@@ -15,6 +15,7 @@ from core.cli.arguments import (
 from core.cli.command_group import HelpGroup
 from core.cli.output import columns, say
 from core.cli.running import json_option, print_json, print_result, require_name, run
+from core.support.times import local_minute
 
 _complete_id = completing(lambda index, *_: index.trash())
 
@@ -36,7 +37,7 @@ def trash(context: click.Context, as_json: bool) -> None:
 
 
 def _row(entry: TrashListing) -> list[str]:
-    moment = time.strftime("%Y-%m-%d %H:%M", time.localtime(entry.time))
+    moment = local_minute(entry.time)
     expires = time.strftime("%Y-%m-%d", time.localtime(entry.expires))
     names = entry.id, entry.environment, entry.cluster or "–", entry.reason
     return [*names, moment, expires, str(len(entry.snapshots))]

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import asdict
-from datetime import datetime
 from itertools import product
 from typing import TYPE_CHECKING, Any
 
@@ -20,6 +19,7 @@ from core.cli.clusters.places import locate_namespace, require_namespace
 from core.cli.output import columns, say
 from core.cli.running import FAILED, json_option, print_json, run, stop
 from core.support.errors import NotFound
+from core.support.times import local_time
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
@@ -112,7 +112,7 @@ def _record(change: Change) -> dict[str, Any]:
 
 
 def _row(change: Change) -> list[str]:
-    when = datetime.fromtimestamp(change.time).strftime("%Y-%m-%d %H:%M:%S")
+    when = local_time(change.time)
     where = f"{change.cluster}/{change.namespace}" if change.namespace else str(change.cluster)
     text = f"×{change.count} {change.text}" if change.count > 1 else change.text
     return [when, change.what, where, change.subject, change.who, text]

@@ -13,6 +13,7 @@ from core.cli.arguments import (
     Completer,
     completing,
     environment_argument,
+    name_and_value,
 )
 from core.cli.command_group import HelpGroup
 from core.cli.environments.drafts import print_draft
@@ -111,18 +112,11 @@ def add(
         from core.model.catalogue.parameters import parse_parameter
 
         definition = backend.catalogue.entry(entry)
-        parameters = {key: parse_parameter(definition, key, value) for key, value in map(_pair, assignments)}
+        parameters = {key: parse_parameter(definition, key, value) for key, value in map(name_and_value, assignments)}
         request = AdditionRequest(definition, name or entry, parameters=parameters, **where)
         return await backend.catalogue.add(environment, request)
 
     print_draft(environment, run(work), as_json=as_json)
-
-
-def _pair(text: str) -> tuple[str, str]:
-    key, sign, value = text.partition("=")
-    if not sign:
-        raise click.UsageError(f"{text!r}: expected NAME=VALUE")
-    return key, value
 
 
 def _plain(models: Any) -> Any:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Sequence
 from dataclasses import asdict
 from typing import TYPE_CHECKING, Any
@@ -16,6 +15,7 @@ from core.cli.arguments import (
 )
 from core.cli.output import columns, print_data, say
 from core.cli.running import json_option, print_json, run
+from core.support.times import local_time
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
@@ -57,12 +57,8 @@ def _details(record: RunRecord) -> dict[str, Any]:
 
 def _row(entry: DeploymentStatus) -> list[str]:
     seconds = f"{entry.ended - entry.started:.0f}" if entry.ended else ""
-    return [str(entry.number), entry.action, entry.state, _clock(entry.started), seconds, entry.owner]
+    return [str(entry.number), entry.action, entry.state, local_time(entry.started), seconds, entry.owner]
 
 
 def _report_line(line: ReportLine) -> str:
-    return f"{_clock(line.time)}  {line.component:<14} {strip_name(line.component, line.text)}"
-
-
-def _clock(seconds: float) -> str:
-    return time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(seconds))
+    return f"{local_time(line.time)}  {line.component:<14} {strip_name(line.component, line.text)}"

@@ -10,9 +10,10 @@ from typing import TYPE_CHECKING
 import click
 
 from core.cli.arguments import HOST, POD, Targets, period, target_argument
-from core.cli.output import clock, columns, print_data, say
+from core.cli.output import columns, print_data, say
 from core.cli.running import json_option, print_json, split_target
 from core.cli.running import run as with_backend
+from core.support.times import local_minute
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
@@ -72,4 +73,4 @@ def job_runs(target: str, name: str | None, as_json: bool) -> None:
 
 def _row(run: JobRun) -> list[str]:
     seconds = f"{run.ended - run.started:.0f}" if run.ended else ""
-    return [run.name, run.application, run.job, run.cause, clock(run.started), seconds, run.image, run.outcome]
+    return [run.name, run.application, run.job, run.cause, local_minute(run.started), seconds, run.image, run.outcome]

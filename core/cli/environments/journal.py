@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import asdict
-from datetime import datetime
 from typing import TYPE_CHECKING
 
 import click
@@ -20,6 +19,7 @@ from core.cli.output import columns, say
 from core.cli.running import json_option, print_json, print_result, run
 from core.support.errors import NotFound
 from core.support.spelling import did_you_mean
+from core.support.times import local_time
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
@@ -83,7 +83,7 @@ async def _require_place(backend: BackendApi, name: str) -> None:
 
 
 def _row(entry: JournalEntry) -> list[str]:
-    when = datetime.fromtimestamp(entry.started).strftime("%Y-%m-%d %H:%M:%S")
+    when = local_time(entry.started)
     summary = (entry.error or entry.text).partition("\n")[0]
     return [when, entry.user, entry.action, _on(entry), entry.result, summary]
 

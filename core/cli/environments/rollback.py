@@ -19,6 +19,7 @@ from core.cli.output import columns, print_json_line, say
 from core.cli.prompts import ask, at_terminal
 from core.cli.running import WRONG_USAGE, print_json, run, run_foreground, run_options, split_target, stop
 from core.support.errors import Refusal
+from core.support.times import local_minute
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
@@ -95,10 +96,14 @@ def _list(environment: str, place: str, *, as_json: bool) -> None:
 
 
 def _row(version: DeployedVersion) -> Sequence[str]:
-    notes = ["current"] * version.is_current + ([f"data of {_clock(version.copied)}"] if version.copied else [])
+    notes = ["current"] * version.is_current + ([f"data of {local_minute(version.copied)}"] if version.copied else [])
     names, images = ", ".join(version.images), ", ".join(version.images.values())
-    return [names, str(version.number), images, _clock(version.since), version.by, str(version.run), ", ".join(notes)]
-
-
-def _clock(seconds: float) -> str:
-    return time.strftime("%Y-%m-%d %H:%M", time.localtime(seconds))
+    return [
+        names,
+        str(version.number),
+        images,
+        local_minute(version.since),
+        version.by,
+        str(version.run),
+        ", ".join(notes),
+    ]

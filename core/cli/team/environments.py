@@ -8,8 +8,9 @@ from typing import TYPE_CHECKING
 import click
 
 from core.cli.arguments import Choice, environment_argument
-from core.cli.output import clock, columns, say
+from core.cli.output import columns, say
 from core.cli.running import json_option, print_json, run, run_foreground, run_options
+from core.support.times import local_minute
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
@@ -45,6 +46,6 @@ def send(environment: str, names: tuple[str, ...], as_json: bool) -> None:
         print_json([asdict(secret) for secret in stored])
         return
     for line in columns(
-        [["name", "sent", "by"], *([secret.name, clock(secret.sent), secret.sender] for secret in stored)]
+        [["name", "sent", "by"], *([secret.name, local_minute(secret.sent), secret.sender] for secret in stored)]
     ):
         say(line)

@@ -12,10 +12,11 @@ import click
 from core.api.access import describe_rights
 from core.api.team.interface import LoginRequest
 from core.cli.arguments import UserPath
-from core.cli.output import clock, confirm, say
+from core.cli.output import confirm, say
 from core.cli.prompts import ask_hidden, at_terminal
 from core.cli.running import json_option, print_json, print_result, reporting_errors
 from core.opening import open_logins
+from core.support.times import local_minute
 
 TOKEN = "GONDOLIER_TOKEN"
 
@@ -44,7 +45,8 @@ def login(
     if as_json:
         print_json({"server": address, "version": version, **asdict(identity)})
     else:
-        say(f"logged in to {address} as {identity.name}, until {clock(identity.expires)}: {describe_rights(identity)}")
+        until = local_minute(identity.expires)
+        say(f"logged in to {address} as {identity.name}, until {until}: {describe_rights(identity)}")
 
 
 def _log_in(request: LoginRequest) -> None:

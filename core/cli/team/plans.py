@@ -10,8 +10,9 @@ import click
 from core.api.home.losses import loss_lines
 from core.cli.arguments import environment_argument
 from core.cli.environments.plan_lines import noted_plan, print_plan
-from core.cli.output import clock, columns, say
+from core.cli.output import columns, say
 from core.cli.running import json_option, print_json, print_result, require_name, run, run_foreground, run_options
+from core.support.times import local_minute
 
 if TYPE_CHECKING:
     from core.api.team.tasks import StoredPlan, Task
@@ -44,7 +45,7 @@ def _plan_row(plan: StoredPlan) -> list[str]:
     subject = f"{plan.action} {plan.target}".strip()
     return [
         str(plan.id),
-        clock(plan.created),
+        local_minute(plan.created),
         plan.made_by,
         subject,
         str(len(plan.losses)),
@@ -110,4 +111,4 @@ def _list_tasks(environment: str, *, as_json: bool) -> None:
 
 def _task_row(task: Task) -> list[str]:
     subject = f"{task.action} {task.target}".strip()
-    return [str(task.id), clock(task.created), task.owner, subject, task.state, task.message.partition("\n")[0]]
+    return [str(task.id), local_minute(task.created), task.owner, subject, task.state, task.message.partition("\n")[0]]

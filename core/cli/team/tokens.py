@@ -10,8 +10,9 @@ from core.actions.roles import ACTION_ROLES
 from core.api.access import ROLES, Permission, Role, describe_rights
 from core.cli.arguments import Choice, complete_environment, period
 from core.cli.command_group import HelpGroup
-from core.cli.output import clock, columns, print_data, say
+from core.cli.output import columns, print_data, say
 from core.cli.running import json_option, print_json, print_result, run
+from core.support.times import local_minute
 
 
 @click.group(cls=HelpGroup, invoke_without_command=True)
@@ -26,7 +27,7 @@ def tokens(context: click.Context, as_json: bool) -> None:
         print_json([asdict(token) for token in listed])
         return
     rows = [
-        [str(token.id), token.identity.name, clock(token.identity.expires), describe_rights(token.identity)]
+        [str(token.id), token.identity.name, local_minute(token.identity.expires), describe_rights(token.identity)]
         for token in listed
     ]
     for line in columns([["id", "name", "ends", "may"], *rows]):
@@ -79,7 +80,7 @@ def create(
         print_json(asdict(issued))
         return
     identity = issued.token.identity
-    say(f"token {issued.token.id}, until {clock(identity.expires)}: {describe_rights(identity)}", err=True)
+    say(f"token {issued.token.id}, until {local_minute(identity.expires)}: {describe_rights(identity)}", err=True)
     print_data(f"{issued.secret}\n")
 
 

@@ -19,6 +19,7 @@ from core.cli.arguments import (
     Targets,
     complete_environment,
     completing,
+    name_and_value,
     target_argument,
 )
 from core.cli.command_group import HelpGroup
@@ -211,7 +212,7 @@ def inject(
     The command `kinds` lists every KIND with what it takes.
     """
     environment, machine = _parse_target(target)
-    values = {name: _value(KINDS[kind], name, text) for name, text in map(_pair, parameters)}
+    values = {name: _value(KINDS[kind], name, text) for name, text in map(name_and_value, parameters)}
     limits = {"count": count, "duration": duration}
     number, machines = _run(_inject(environment, machine, kind=kind, parameters=values, pod=pod, **limits))
     exists = any(machine in ("", name) for name in machines)
@@ -245,13 +246,6 @@ async def _inject(environment: str, machine: str, **options: Any) -> tuple[int, 
     machines = await client.request("machines", list[MachineStatus], environment=environment)
     fault = await client.request("inject", dict[str, Any], environment=environment, machine=machine, **options)
     return fault["id"], [status.name for status in machines]
-
-
-def _pair(text: str) -> tuple[str, str]:
-    name, equals, value = text.partition("=")
-    if not equals:
-        raise click.UsageError(f"{text!r}: expected NAME=VALUE")
-    return name, value
 
 
 def _value(kind: FaultKind, name: str, text: str) -> Value:

@@ -7,9 +7,9 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import TypeVar
 
+from core.agent.backups.node import claim_or_name
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.etcd import etcdctl
-from core.kube.client.api import Object
 from core.kube.rows import AnyRow
 from core.support.errors import Trouble, Unknown
 
@@ -35,12 +35,7 @@ async def list_local_volumes(context: ClusterContext) -> list[str] | None:
     volumes = await _list(context, "persistentvolumes", dict)
     if volumes is None:
         return None
-    return [_loss_name(volume) for volume in volumes if volume["spec"].keys() & {"hostPath", "local"}]
-
-
-def _loss_name(volume: Object) -> str:
-    claim = volume["spec"].get("claimRef")
-    return f"{claim['namespace']}/{claim['name']}" if claim else str(volume["metadata"]["name"])
+    return [claim_or_name(volume) for volume in volumes if volume["spec"].keys() & {"hostPath", "local"}]
 
 
 async def _list(context: ClusterContext, resource: str, row: type[_Row]) -> Sequence[_Row] | None:

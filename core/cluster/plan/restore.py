@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import time
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
@@ -42,6 +41,7 @@ from core.machines.unit_actions import start_command
 from core.model.phases import Phase
 from core.support.backoff import Backoff
 from core.support.errors import Refusal, Trouble, Unknown, Unreachable
+from core.support.times import local_time
 
 _CONTROL_PLANE_UNITS = "kube-apiserver.service kube-controller-manager.service kube-scheduler.service"
 
@@ -250,4 +250,4 @@ async def _exists(connection: Connection, path: str) -> bool:
 
 def _local_time(snapshot: Path) -> str:
     """When a snapshot was taken, in local time."""
-    return time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(taken_at(snapshot)))
+    return local_time(taken_at(snapshot))

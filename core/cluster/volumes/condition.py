@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import json
-import time
 from collections.abc import Collection, Sequence
 
 from core.api.status import ConditionStatus
 from core.cluster.volumes.local import LOST, PARKED, LocalVolume
+from core.support.times import local_minute
 
 TYPE = "VolumesIntact"
 
@@ -45,5 +45,5 @@ def _recent_loss(volume: LocalVolume, now: float) -> str:
     mark = json.loads(volume.annotation(LOST) or "null")
     if mark is None or now > mark["time"] + REMINDER_SECONDS:
         return ""
-    moment = time.strftime("%Y-%m-%d %H:%M", time.localtime(mark["time"]))
+    moment = local_minute(mark["time"])
     return f"{volume.title} lost its data with {mark['node']} and started empty at {moment}"

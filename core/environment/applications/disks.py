@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from core.agent.common.quantities import size_text
 from core.machines.copying import begin_copy, finish_copy
-from core.machines.directory_trees import find_trees, free_bytes, remove_tree, run_on_tree
+from core.machines.directory_trees import find_trees, free_bytes, remove_tree, used_bytes
 from core.machines.host_paths import refill
 from core.machines.ssh.connection import Connection
 from core.workloads.versions.copies import Volume
@@ -24,7 +24,7 @@ class MachineDisks:
     connect: Callable[[str], Awaitable[Connection]]
 
     async def size(self, volume: Volume, directory: str) -> int:
-        return int(await run_on_tree(await self.connect(volume.machine), "estimate", directory))
+        return await used_bytes(await self.connect(volume.machine), directory)
 
     async def shortage(self, volumes: Sequence[Volume], freed: Sequence[int]) -> str:
         for machine in dict.fromkeys(volume.machine for volume in volumes):

@@ -10,7 +10,6 @@ from core.api.home.prompts import GivenPassphrase, Passphrase
 from core.environment.backups.importing import UnlockedExport
 from core.environment.backups.listing import ListedBackup, list_backups
 from core.environment.backups.opening import reopen_backup, unlock_checked
-from core.environment.backups.scheduled.backup import local_time
 from core.environment.backups.scheduled.finding import Entry, entries_by_home, entries_by_passphrase, own_passphrase
 from core.environment.backups.scheduled.folder import (
     Series,
@@ -25,6 +24,7 @@ from core.store.buckets.path import Location, is_directory
 from core.store.export_file import FORMAT, WRONG_PASSPHRASE, verify_checksum
 from core.store.store import Store
 from core.support.errors import NotFound, Refusal, Trouble
+from core.support.times import local_time
 
 
 class Passphrases:

@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from core.agent.common.quantities import size_text
 from core.engine.step import Report
 from core.environment.anonymous_volumes.records import AnonymousVolume, MigrationTarget
-from core.machines.directory_trees import free_bytes, run_on_tree
+from core.machines.directory_trees import free_bytes, used_bytes
 from core.machines.ssh.connection import Connection
 from core.machines.subdirectories import fill, nest
 from core.support.errors import Refusal
@@ -23,7 +23,7 @@ _READY_SECONDS, _PAUSE = 180.0, 0.5
 
 async def require_room(connection: Connection, moves: Sequence[Move]) -> None:
     """Raise `Refusal` unless the copies fit, before anything stops. The originals stay until their container goes."""
-    needed = _RESERVE + sum([int(await run_on_tree(connection, "estimate", volume.directory)) for volume, _ in moves])
+    needed = _RESERVE + sum([await used_bytes(connection, volume.directory) for volume, _ in moves])
     for volume, destination in moves:
         await nest(connection, destination.place)
         if volume.has_data and (free := await free_bytes(connection, f"{destination.place}/any")) < needed:

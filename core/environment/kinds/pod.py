@@ -14,7 +14,6 @@ from core.environment.applications.variables import VariableChanges
 from core.environment.context import EnvironmentContext
 from core.environment.kinds.probing import probe_in_cluster
 from core.environment.restricted_deployment import Restriction
-from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.diagnosis.pods import overdue
 from core.kube.rows import PodRow
@@ -24,10 +23,10 @@ from core.model.schema.pod import KubernetesPod
 from core.model.schema.scope import Scope
 from core.workloads.jobs.before_version import precedes_creation
 from core.workloads.jobs.runs import job_conditions
+from core.workloads.pods.actions import list_replicas
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.jobs.history import pod_runs
 from core.workloads.pods.pinning import declared_images
-from core.workloads.tenant import Tenant
 
 _BUDGET = "PodDisruptionBudget"
 
@@ -85,7 +84,7 @@ class PodKind:
 
     async def probe(self, context: EnvironmentContext, component: KubernetesPod) -> ComponentStatus:
         async def observe(cluster: Cluster) -> ComponentStatus:
-            instances = tuple(map(_instance, await _replicas(cluster, context.tenant, component)))
+            instances = tuple(map(_instance, await list_replicas(cluster, component, context.tenant)))
             has_jobs = any(application.jobs for application in component.applications)
             runs = await pod_runs(cluster, context.tenant, component.name) if has_jobs else ()
             jobs = job_conditions(f"{context.name}/{component.name}", component.applications, runs)
@@ -96,10 +95,6 @@ class PodKind:
 
 def _gets_worker(cluster: ClusterContext) -> bool:
     return not all(map(cluster.exists, cluster.blueprint.layout.of("worker")))
-
-
-async def _replicas(cluster: Cluster, tenant: Tenant, pod: KubernetesPod) -> Sequence[PodRow]:
-    return await cluster.list(paths.pods(tenant.namespace), PodRow, labels=tenant.selector(pod.name))
 
 
 def _pod_condition(pod: KubernetesPod, instances: Sequence[InstanceStatus]) -> ConditionStatus:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import re
-import time
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -22,6 +21,7 @@ from core.environment.context import EnvironmentContext
 from core.kube.rows.common import Metadata
 from core.model.schema.versions import minor_of, version_order
 from core.support.errors import Refusal, Trouble
+from core.support.times import local_time
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,7 +101,7 @@ async def restore_losses(cluster: ClusterContext, target: Target) -> list[Loss]:
     """What a cluster loses in a restore: its changes, and the claims that the snapshot does not have."""
     if not any(map(cluster.exists, cluster.blueprint.layout.nodes)):
         return []
-    moment = time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(taken_at(Path(target.snapshot))))
+    moment = local_time(taken_at(Path(target.snapshot)))
     text = f"cluster {cluster.name} goes back to {moment}; what was changed in Kubernetes since is lost"
     claims = [claim.metadata for claim in await list_claims(cluster) or ()]
     newer = [f"{claim.namespace}/{claim.name}" for claim in claims if not _has_claim(target, claim)]

@@ -35,7 +35,7 @@ async def read_pods(cluster: Cluster, namespace: str, labels: str = "", name: st
 def is_healthy(pod: PodRow) -> bool:
     """Whether all containers of a pod are ready, or it has finished successfully, without restarts."""
     summary = pod_summary(pod)
-    return pod.status.phase == "Succeeded" or (summary.ready == summary.total > 0 and not _restarts(pod))
+    return pod.status.phase == "Succeeded" or (summary.ready == summary.total > 0 and not pod.status.restarts)
 
 
 def pod_lines(pods: Sequence[PodRow]) -> list[str]:
@@ -45,7 +45,7 @@ def pod_lines(pods: Sequence[PodRow]) -> list[str]:
         summary = pod_summary(pod)
         ready = f"{summary.ready}/{summary.total}"
         rows.append(
-            [pod.metadata.name, ready, summary.status, str(_restarts(pod)), pod.spec.node_name, _terminations(pod)]
+            [pod.metadata.name, ready, summary.status, str(pod.status.restarts), pod.spec.node_name, _terminations(pod)]
         )
     return table(["Pod", "Ready", "Status", "Restarts", "Node", "Ended last"], rows) if rows else ["none"]
 
@@ -84,10 +84,6 @@ async def log(cluster: Cluster, pod: PodRow, container: str, *, previous: bool) 
             lines.append("the log is cut here")
             break
     return lines
-
-
-def _restarts(pod: PodRow) -> int:
-    return sum(status.restart_count for status in pod.status.container_statuses)
 
 
 def _terminations(pod: PodRow) -> str:

@@ -16,6 +16,7 @@ from core.kube.client.api import Cluster, Object
 from core.kube.client.errors import Conflict, Forbidden
 from core.kube.objects.edit_conflicts import align_server_fields, merge_edits
 from core.kube.objects.secret_text import as_stored, as_text, is_revealed, is_text_form, text_scalar
+from core.kube.writes.content import field_at
 from core.model.parsing.yaml_reader import SyntaxProblem, UnreadableYaml
 from core.model.parsing.yaml_reader import read as read_tree
 from core.model.parsing.yaml_writer import represent_text
@@ -146,7 +147,7 @@ def _shown(manifest: Object, base: Object) -> Object:
 def declared_replicas(text: str) -> object:
     """The field `spec.replicas` of an object's YAML; None if there is none, or the text cannot be read."""
     try:
-        return _value_at(_manifest(text), ("spec", "replicas"))
+        return field_at(_manifest(text), ("spec", "replicas"))
     except Refusal:
         return None
 
@@ -190,15 +191,9 @@ def _describe_problem(mistake: SyntaxProblem) -> str:
 
 def _check_identity(before: Object, ours: Object) -> None:
     for path in (("apiVersion",), ("kind",), ("metadata", "name"), ("metadata", "namespace"), ("metadata", "uid")):
-        old, new = _value_at(before, path), _value_at(ours, path)
+        old, new = field_at(before, path), field_at(ours, path)
         if old != new:
             raise Refusal(f"{'.'.join(path)} was {old} and is {new}: this field cannot be changed")
-
-
-def _value_at(manifest: Any, path: tuple[str, ...]) -> Any:
-    for key in path:
-        manifest = manifest.get(key) if isinstance(manifest, dict) else None
-    return manifest
 
 
 def _conflict(base: Object, ours: Object, theirs: Object, message: str) -> EditConflict:

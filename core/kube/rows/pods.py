@@ -102,6 +102,11 @@ class PodStatus(Part, frozen=True):
     init_container_statuses: tuple[ContainerStatus, ...] = ()
     ephemeral_container_statuses: tuple[ContainerStatus, ...] = ()
 
+    @property
+    def restarts(self) -> int:
+        """How often its main containers were restarted."""
+        return sum(status.restart_count for status in self.container_statuses)
+
     def of_container(self, name: str) -> ContainerStatus | None:
         """The status of a container of any sort, None until the kubelet reports it."""
         statuses = (*self.container_statuses, *self.init_container_statuses, *self.ephemeral_container_statuses)

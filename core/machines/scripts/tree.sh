@@ -17,7 +17,8 @@ look() {
     done
 }
 
-used() { du --summarize --block-size=1 "$1/"; }
+# 0 for a directory that is absent. Files may vanish meanwhile, for which du fails.
+used() { du --summarize --block-size=1 "$1/" 2>/dev/null | awk '{ size = $1 } END { print size == "" ? 0 : size }'; }
 
 available() {
     existing=$1
@@ -76,8 +77,6 @@ remove() {
 
 # The copies for roll-backs, .NAME.copy-0 and .NAME.copy-1, and what is beside those.
 drop_copies() { rm -rf "$(beside "$1" copy-)"[01] "${1%/*}/..${1##*/}.copy-"[01].*; }
-
-estimate() { du --summarize --block-size=1 "$1/" 2>/dev/null | awk '{ size = $1 } END { print size == "" ? 0 : size }'; }
 
 # Makes way for a copy of the directory: an older one in its place goes, and so do those of directories that are gone.
 clear_copy() {

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Annotated, Any, Self
+from typing import Annotated, Self
 
 from pydantic import AfterValidator, BeforeValidator, Discriminator, Field, Tag, model_validator
 
 from core.model.base import Declared, Integer, invalid_value, suggestion
-from core.model.schema.machine_settings import FileSecret
+from core.model.schema.machine_settings import FileSecret, number_as_text
 from core.model.schema.secret import ALLOWED
 from core.model.schema.strings import Content, DocumentPath
 
@@ -47,22 +47,18 @@ def _ids_in_range(user: str) -> str:
     return user
 
 
-def _number_as_text(value: Any) -> Any:
-    return str(value) if type(value) is int else value
-
-
 User = Annotated[
     str,
     Field(pattern=rf"^{_ACCOUNT}(:{_ACCOUNT})?$", description="USER or USER:GROUP, such as 1000:1000"),
     AfterValidator(_ids_in_range),
-    BeforeValidator(_number_as_text, str | int),
+    BeforeValidator(number_as_text, str | int),
 ]
 
 Owner = Annotated[
     str,
     Field(pattern=r"^[0-9]{1,10}(:[0-9]{1,10})?$", description="USER or USER:GROUP as numbers, such as 999"),
     AfterValidator(_ids_in_range),
-    BeforeValidator(_number_as_text, str | int),
+    BeforeValidator(number_as_text, str | int),
 ]
 
 

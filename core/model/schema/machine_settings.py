@@ -72,14 +72,14 @@ def _unit(text: str) -> str:
     return text
 
 
-def _number_as_text(value: Any) -> Any:
+def number_as_text(value: Any) -> Any:
     return str(value) if type(value) is int else value
 
 
 def _sysctl_value(value: Any) -> Any:
     if isinstance(value, bool):
         raise invalid_value(FLAG_AS_NUMBER)
-    return _number_as_text(value)
+    return number_as_text(value)
 
 
 _Package = Annotated[
@@ -126,9 +126,9 @@ class MachineFile(Declared):
         description='permissions in octal, such as "0755"',
     )
     """Who may read, write and run the file, in octal. Default: `"0644"`, or `"0600"` for a `secret`."""
-    owner: Annotated[
-        str, Field(pattern=rf"^{_ACCOUNT}(:{_ACCOUNT})?$"), BeforeValidator(_number_as_text, str | int)
-    ] = Field("root", description=_OWNER)
+    owner: Annotated[str, Field(pattern=rf"^{_ACCOUNT}(:{_ACCOUNT})?$"), BeforeValidator(number_as_text, str | int)] = (
+        Field("root", description=_OWNER)
+    )
     """Whom the file belongs to: `USER` or `USER:GROUP`, by name or number. Example: `root:adm`."""
     restarts: tuple[_Unit, ...] = Field((), description="a list of units")
     """The running units that are restarted when the file changes or goes. Example: `[multipathd]`."""

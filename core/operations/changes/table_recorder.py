@@ -62,15 +62,11 @@ def _is_relevant(kind: Kind, before: Any, after: Any) -> bool:
     if after is None:
         return not before.metadata.owner_references
     if kind.built_in == "Pod":
-        return _restarts(after) > _restarts(before)
+        return bool(after.status.restarts > before.status.restarts)
     if kind.built_in == "Node":
         return bool(before.spec.unschedulable != after.spec.unschedulable)
     # Rows of server-side tables have no specification.
     return hasattr(after, "spec") and before.metadata.generation != after.metadata.generation
-
-
-def _restarts(pod: Any) -> int:
-    return sum(status.restart_count for status in pod.status.container_statuses)
 
 
 def _store(home: Path, noted: list[Noted]) -> None:

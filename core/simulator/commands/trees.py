@@ -130,7 +130,7 @@ def _inspect(files: Files, *directories: str) -> str:
 
 
 def _used(files: Files, directory: str) -> str:
-    return f"{sum(entry.size for _, entry in entries_of(files, directory))}\t{directory}/\n"
+    return f"{sum(entry.size for _, entry in entries_of(files, directory)) if files.is_directory(directory) else 0}\n"
 
 
 def _discard(files: Files, directory: str) -> None:
@@ -169,10 +169,6 @@ def _clear_copy(files: Files, directory: str, copy: str) -> None:
     _remove(files, copy)
 
 
-def _estimate(files: Files, directory: str) -> str:
-    return f"{_used(files, directory).split()[0] if files.is_directory(directory) else 0}\n"
-
-
 def _stamp(files: Files, directory: str, stamp: str) -> None:
     files.write(beside(directory, "stamp"), f"{stamp}\n")
 
@@ -196,7 +192,6 @@ def _abandon(files: Files, directory: str) -> None:
 _FUNCTIONS: dict[str, Callable[..., str | None]] = {
     "look": _inspect,
     "used": _used,
-    "estimate": _estimate,
     "clear_copy": _clear_copy,
     # A simulated container never outlives its pod.
     "mounted": lambda files, directory: "",

@@ -3,7 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import closing
+
+from core.simulator.kubernetes.history import Event
+from core.simulator.kubernetes.objects import ApiError, Objects
 
 DEBOUNCE_SECONDS = 0.005
 """Seconds over which changes are collected."""
@@ -30,3 +34,24 @@ async def run_work_loop(
             work()
             if number % _BATCH_SIZE == 0:
                 await asyncio.sleep(0)
+
+
+async def follow(
+    objects: Objects, resources: Sequence[str], check_all: Callable[[], None], handle: Callable[[list[Event]], None]
+) -> None:
+    """Handle the changes of resources until cancelled; all objects are checked at first, and after falling behind."""
+    while True:
+        with closing(objects.subscribe(*resources)) as subscription:
+            try:
+                check_all()
+                while True:
+                    handle(await subscription.batch())
+            except ApiError as error:
+                if error.status != 410:
+                    raise
+
+
+async def cancel_tasks(tasks: Sequence[asyncio.Task[None]]) -> None:
+    for task in tasks:
+        task.cancel()
+    await asyncio.gather(*tasks, return_exceptions=True)

@@ -7,15 +7,17 @@ deleted, never when one is added: a calico-node that started before its kubelet 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from core.simulator.etcd.cluster import EtcdCluster
 from core.simulator.etcd.keys import KeyValue, Range
-from core.simulator.kubernetes.objects import ApiError
+from core.simulator.kubernetes.history import Event
+from core.simulator.kubernetes.work_loop import cancel_tasks, follow
 from core.simulator.network.calico import RESOURCES, delete_node
 
 _NODES = f"{RESOURCES}/nodes/"
+_WATCHED = ("nodes", "deployments.apps")
 _DEPLOYMENT = ("kube-system", "calico-kube-controllers")
 
 
@@ -26,35 +28,19 @@ class CalicoControllers:
     etcd_cluster: EtcdCluster
     log: Callable[[str], None]
     _was_ready: bool = False
-    _task: asyncio.Task[None] | None = None
+    _tasks: Sequence[asyncio.Task[None]] = ()
 
     async def start(self) -> None:
         """Start in the background."""
-        self._task = asyncio.create_task(self._run())
+        changes = follow(self.etcd_cluster.objects, _WATCHED, lambda: self._check(node_deleted=True), self._handle)
+        self._tasks = [asyncio.create_task(changes)]
 
     async def stop(self) -> None:
         """Stop; the store is unchanged."""
-        if self._task is not None:
-            self._task.cancel()
-            await asyncio.gather(self._task, return_exceptions=True)
+        await cancel_tasks(self._tasks)
 
-    async def _run(self) -> None:
-        while True:
-            subscription = self.etcd_cluster.objects.subscribe("nodes", "deployments.apps")
-            try:
-                self._check(node_deleted=True)
-                while True:
-                    deletions = [
-                        event
-                        for event in await subscription.batch()
-                        if event.type == "DELETED" and event.resource == "nodes"
-                    ]
-                    self._check(node_deleted=bool(deletions))
-            except ApiError as error:
-                if error.status != 410:
-                    raise
-            finally:
-                subscription.close()
+    def _handle(self, events: list[Event]) -> None:
+        self._check(node_deleted=any(event.type == "DELETED" and event.resource == "nodes" for event in events))
 
     def _check(self, *, node_deleted: bool) -> None:
         was_ready, self._was_ready = self._was_ready, self._is_ready()

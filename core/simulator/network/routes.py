@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
+from core.model.databases import program_of
 from core.simulator.applications import Application, datagram, handler
 from core.simulator.kubernetes.ingresses import CONTROLLER
-from core.simulator.kubernetes.kubelet.images import short_name
 from core.simulator.kubernetes.kubelet.listeners import ListeningPod
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.kubernetes.unstructured import Object
@@ -69,7 +69,7 @@ class PodRoute:
         objects, served = self._listener(host, port, "TCP")
         if objects is None or served is None:
             return None
-        if short_name(served.image) == _DNS and port == 53:
+        if program_of(served.image) == _DNS and port == 53:
             return dns_handler(ClusterDns(objects))
         if served.instance.startswith(f"{CONTROLLER[1]}-") and port in (HTTP, HTTPS):
             return IngressController(objects, partial(self._behind, objects), tls=port == HTTPS)
@@ -91,7 +91,7 @@ class PodRoute:
         objects, served = self._listener(host, port, "UDP")
         if objects is None or served is None:
             return None
-        return ClusterDns(objects).answer(question) if short_name(served.image) == _DNS else datagram(served, question)
+        return ClusterDns(objects).answer(question) if program_of(served.image) == _DNS else datagram(served, question)
 
     def _listener(self, host: str, port: int, protocol: str) -> tuple[Objects | None, Application | None]:
         objects = objects_of_cluster(self.machine)

@@ -11,6 +11,7 @@ from typing import Any
 
 from core.agent.common.quantities import size_text
 from core.store.buckets.client import StoreLogin, request, translating
+from core.store.sealed import RandomAccess
 from core.support.errors import Trouble
 
 PART = 64 << 20
@@ -25,7 +26,7 @@ _FIRST_RANGE = 1 << 17
 _READ_ATTEMPTS = 3
 
 
-class Download(io.RawIOBase):
+class Download(RandomAccess):
     """A file that is read in any order; while that is sequential, each request fetches twice as much as the last."""
 
     def __init__(self, url: str, bucket: str, key: str, login: StoreLogin | None = None) -> None:
@@ -34,16 +35,6 @@ class Download(io.RawIOBase):
         self._object: dict[str, Any] = {"login": login, "Bucket": bucket, "Key": key, "IfMatch": head["ETag"]}
         self._size: int = head["ContentLength"]
         self._position, self._start, self._range = 0, 0, b""
-
-    def readable(self) -> bool:
-        return True
-
-    def seekable(self) -> bool:
-        return True
-
-    def seek(self, offset: int, whence: int = os.SEEK_SET) -> int:
-        self._position = max(0, offset + (0, self._position, self._size)[whence])
-        return self._position
 
     def readinto(self, buffer: Any) -> int:
         if self._position >= self._size:

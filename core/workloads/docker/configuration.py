@@ -27,6 +27,7 @@ from core.model.schema.scope import Protocol, Scope
 from core.store.vault import MarkedSecret
 from core.support.errors import Refusal
 from core.workloads.docker import labels
+from core.workloads.passwords.declared import text_of
 from core.workloads.variable_expansion import expand_non_secret, expand_variables, referenced_variables
 from core.workloads.variables import Value, is_file
 
@@ -62,7 +63,7 @@ def container_configuration(
     body: Configuration = {
         "Image": application.image,
         "Hostname": application.name,
-        "Env": [f"{name}={_text(value)}" for name, value in sorted(values.items())],
+        "Env": [f"{name}={text_of(value)}" for name, value in sorted(values.items())],
         "ExposedPorts": {_key(port): {} for port in application.ports},
         "HostConfig": _host_configuration(application, placement, cgroup_parent),
         "NetworkingConfig": {
@@ -271,10 +272,6 @@ def host_ports(application: Application) -> list[ApplicationPort]:
 
 def _key(port: ApplicationPort) -> str:
     return f"{port.port}/{str(port.protocol).lower()}"
-
-
-def _text(value: Value) -> str:
-    return value.text if isinstance(value, MarkedSecret) else value
 
 
 def _argument(argument: str, application: str, values: Mapping[str, Value]) -> str:

@@ -72,7 +72,7 @@ async def recreate_pod(
         Refusal: the pod is not deployed. Trouble: the new replicas are not ready in time, or an image is unavailable;
             the message has the reasons.
     """
-    old_replicas = await _replicas(cluster, pod, tenant)
+    old_replicas = await list_replicas(cluster, pod, tenant)
     manifest = workload_manifest(pod, variables, tenant)
     if manifest is None or (not old_replicas and pod.replicas):
         raise _not_running(cluster, pod)
@@ -131,7 +131,9 @@ async def restart_containers(
             their image is no longer available.
     """
     # The containers of terminating pods end anyway, perhaps before they can be stopped here.
-    running = [replica for replica in active_pods(await _replicas(cluster, pod, SOLE_TENANT)) if replica.spec.node_name]
+    running = [
+        replica for replica in active_pods(await list_replicas(cluster, pod, SOLE_TENANT)) if replica.spec.node_name
+    ]
     if not running:
         raise _not_running(cluster, pod)
     before = {replica.metadata.uid: container_ids(replica) for replica in running}
@@ -185,7 +187,7 @@ async def _restart(pod: PodRow, seconds: int, run_on_node: RunOnNode, report: Re
     report(f"stopped {counted(len(ids), 'container')} of pod {pod.metadata.name} on {node}")
 
 
-async def _replicas(cluster: Cluster, pod: KubernetesPod, tenant: Tenant) -> Sequence[PodRow]:
+async def list_replicas(cluster: Cluster, pod: KubernetesPod, tenant: Tenant) -> Sequence[PodRow]:
     return await cluster.list(paths.pods(tenant.namespace), PodRow, labels=tenant.selector(pod.name))
 
 
@@ -203,7 +205,7 @@ async def _wait(
         async with Deadline(timeout), watching_pods(cluster, tenant.namespace, labels):
             missing = await wait_for_pods(cluster, path, condition, labels=labels)
     except TimeoutError:
-        replicas = await _replicas(cluster, pod, tenant)
+        replicas = await list_replicas(cluster, pod, tenant)
         details = "\n".join(await diagnose(cluster, tenant.namespace, pod.name, replicas, variables))
         text = f"pod {pod.name} is not ready again after {timeout:.0f} s\n{details}"
         raise Trouble(text, where=cluster.name, fix="fix the reported problems") from None

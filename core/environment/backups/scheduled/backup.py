@@ -5,7 +5,6 @@ from __future__ import annotations
 import io
 import json
 import threading
-import time
 import weakref
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
@@ -27,6 +26,7 @@ from core.store.documents import parse_stored
 from core.store.export_file import Label
 from core.store.surroundings import is_wanted
 from core.store.transfer import read_rows
+from core.support.times import local_time
 
 
 def document_in(small_part: UnlockedExport) -> Environment:
@@ -83,10 +83,6 @@ def _named(key: str) -> SavedVolume:
     """The volume of a key; a host path's name ends with its directory."""
     kind, _, name = key.partition(" ")
     return SavedVolume(kind, name, name[name.find("/") :], "", "", 0)
-
-
-def local_time(moment: float) -> str:
-    return time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(moment))
 
 
 class ScheduledBackup(UnlockedExport):

@@ -13,7 +13,6 @@ from core.environment.backups.scheduled.backup import (
     document_in,
     label_of,
     later_keys,
-    local_time,
     saving_components,
 )
 from core.environment.backups.scheduled.folder import Series, SmallPart, deployed_document, parse_name, series_of
@@ -35,6 +34,7 @@ from core.store.secrets import read_secret
 from core.store.store import Store
 from core.store.surroundings import COPIES, use_copies
 from core.support.errors import NotFound, Refusal, Trouble
+from core.support.times import local_time
 
 
 @dataclass(frozen=True, slots=True)

@@ -184,8 +184,7 @@ async def _require_bound(context: EnvironmentContext, volume: Volume) -> None:
 async def _require_space(context: EnvironmentContext, volume: Volume, size: int) -> None:
     """What an interrupted restore has unpacked is deleted first, and so counts as free."""
     connection, incoming = await context.connections.get(volume.machine), volume.beside("incoming")
-    free = await free_bytes(connection, incoming)
-    free += await used_bytes(connection, incoming) if await find_trees(connection, [incoming]) else 0
+    free = await free_bytes(connection, incoming) + await used_bytes(connection, incoming)
     if free < size + RESERVE:
         message = f"{volume.title} is unpacked beside its present data: {size_text(size + RESERVE)} must be free"
         raise Refusal(f"{message}, but {size_text(free)} are", where=volume.machine, fix="free up disk space")

@@ -11,10 +11,11 @@ from functools import partial
 from core.simulator.kubernetes.controllers.changes import Change, Create, Delete, Emit, RequeueAfter, SetStatus, Update
 from core.simulator.kubernetes.controllers.rows import ObjectChange
 from core.simulator.kubernetes.controllers.view import ObjectRef, View
+from core.simulator.kubernetes.history import Event
 from core.simulator.kubernetes.objects import ApiError, Objects
 from core.simulator.kubernetes.recorder import Recorder
 from core.simulator.kubernetes.unstructured import Key, key_of
-from core.simulator.kubernetes.work_loop import RETRY, run_work_loop
+from core.simulator.kubernetes.work_loop import RETRY, cancel_tasks, follow, run_work_loop
 
 Relation = Callable[[View, ObjectChange], Iterable[ObjectRef]]
 """Finds the objects to reconcile after an object has changed."""
@@ -70,9 +71,7 @@ class Driver:
 
     async def stop(self) -> None:
         """Stop the tasks; pending work is dropped."""
-        for task in self._tasks:
-            task.cancel()
-        await asyncio.gather(*self._tasks, return_exceptions=True)
+        await cancel_tasks(self._tasks)
         for timer in self._timers.values():
             timer.cancel()
         self._timers.clear()
@@ -80,22 +79,17 @@ class Driver:
 
     async def _listen(self) -> None:
         while True:
-            subscription = self.objects.subscribe()
             try:
-                self._check_all()
-                while True:
-                    events = await subscription.batch()
-                    latest_types = {(event.resource, (event.namespace, event.name)): event.type for event in events}
-                    for ref, type in latest_types.items():
-                        if type != "MODIFIED" or ref[0] not in _FREQUENT:
-                            self._check_object(*ref)
-            except Exception as error:
-                # Subscribe again: at once after falling behind (410), after a pause for other errors.
-                if not isinstance(error, ApiError) or error.status != 410:
-                    self.failed(f"controllers: {traceback.format_exc()}")
-                    await asyncio.sleep(RETRY * 25)
-            finally:
-                subscription.close()
+                await follow(self.objects, (), self._check_all, self._handle)
+            except Exception:
+                self.failed(f"controllers: {traceback.format_exc()}")
+                await asyncio.sleep(RETRY * 25)
+
+    def _handle(self, events: list[Event]) -> None:
+        latest_types = {(event.resource, (event.namespace, event.name)): event.type for event in events}
+        for ref, type in latest_types.items():
+            if type != "MODIFIED" or ref[0] not in _FREQUENT:
+                self._check_object(*ref)
 
     def _check_all(self) -> None:
         """Check all objects, including known ones that may have been deleted."""

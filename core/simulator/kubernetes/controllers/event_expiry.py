@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import asyncio
 from collections import OrderedDict
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
 from core.simulator.kubernetes.history import Event
-from core.simulator.kubernetes.objects import ApiError, Objects
+from core.simulator.kubernetes.objects import Objects
 from core.simulator.kubernetes.unstructured import Key
+from core.simulator.kubernetes.work_loop import cancel_tasks, follow
 
 MAX_EVENTS = 10_000
 HOUR = 3600.0
@@ -23,41 +24,27 @@ class EventExpiry:
     clock: Callable[[], float]
     limit: int = MAX_EVENTS
     _changed_at: OrderedDict[Key, float] = field(default_factory=OrderedDict)
-    _task: asyncio.Task[None] | None = None
+    _tasks: Sequence[asyncio.Task[None]] = ()
 
     async def start(self) -> None:
         """Start the task and return at once."""
-        self._task = asyncio.create_task(self._run())
+        self._tasks = [asyncio.create_task(follow(self.objects, ["events"], self._record_all, self._handle))]
 
     async def stop(self) -> None:
         """Stop the task; the remaining events are kept."""
-        if self._task is not None:
-            self._task.cancel()
-            await asyncio.gather(self._task, return_exceptions=True)
+        await cancel_tasks(self._tasks)
 
-    async def _run(self) -> None:
-        while True:
-            subscription = self.objects.subscribe("events")
-            try:
-                now = self.clock()
-                self._changed_at = OrderedDict(
-                    (key, self._changed_at.get(key, now)) for key, _ in self.objects.items("events")
-                )
-                while True:
-                    for event in await subscription.batch():
-                        self._record(event)
-                    self._expire()
-            except ApiError as error:
-                if error.status != 410:
-                    raise
-            finally:
-                subscription.close()
+    def _record_all(self) -> None:
+        now, known = self.clock(), self._changed_at
+        self._changed_at = OrderedDict((key, known.get(key, now)) for key, _ in self.objects.items("events"))
 
-    def _record(self, event: Event) -> None:
-        key = (event.namespace, event.name)
-        self._changed_at.pop(key, None)
-        if event.type != "DELETED":
-            self._changed_at[key] = self.clock()
+    def _handle(self, events: list[Event]) -> None:
+        for event in events:
+            key = (event.namespace, event.name)
+            self._changed_at.pop(key, None)
+            if event.type != "DELETED":
+                self._changed_at[key] = self.clock()
+        self._expire()
 
     def _expire(self) -> None:
         """Remove the oldest events first; checking whenever events arrive is often enough."""

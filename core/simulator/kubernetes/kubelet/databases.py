@@ -15,8 +15,8 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
+from core.model.databases import program_of
 from core.simulator.errors import MachineError
-from core.simulator.kubernetes.kubelet.images import short_name
 from core.simulator.kubernetes.kubelet.mounts import Mounts
 
 ACCOUNTS = "simulated-accounts.json"
@@ -57,7 +57,7 @@ class Server:
 
     def client(self, words: Sequence[str], variables: Mapping[str, str], sql: str) -> Outcome | None:
         """Run `psql`, `mariadb` or `mysql`; None if the image lacks it."""
-        if words[0] != {"postgres": "psql"}.get(short_name(self.image), short_name(self.image)):
+        if words[0] != {"postgres": "psql"}.get(program_of(self.image), program_of(self.image)):
             return None
         accounts = self.file(self._path) or json.dumps(self._first_accounts())
         if words[0] == "psql":
@@ -84,7 +84,7 @@ class Server:
         if query := re.search(rf"SELECT Host .* User = {_STRING}", sql):
             return 0, "%\n" if _unescaped(query[1]) in json.loads(accounts) else ""
         changes = re.findall(rf"{_STRING}@'%' IDENTIFIED BY {_STRING}", sql)
-        function = r"PASSWORD\(" if short_name(self.image) == "mariadb" else ""
+        function = r"PASSWORD\(" if program_of(self.image) == "mariadb" else ""
         changes += [(user, text) for text in re.findall(rf"SET PASSWORD = {function}{_STRING}", sql)]
         if changes:
             self._save(json.loads(accounts) | {_unescaped(name): _hashed(_unescaped(text)) for name, text in changes})
@@ -95,9 +95,9 @@ class Server:
         return {user: _hashed(password) for user, password in self._declared().items() if user}
 
     def _declared(self) -> dict[str, str]:
-        if short_name(self.image) == "postgres":
+        if program_of(self.image) == "postgres":
             return {self._setting("POSTGRES_USER") or "postgres": self._setting("POSTGRES_PASSWORD")}
-        prefixes = ("MARIADB", "MYSQL") if short_name(self.image) == "mariadb" else ("MYSQL",)
+        prefixes = ("MARIADB", "MYSQL") if program_of(self.image) == "mariadb" else ("MYSQL",)
         user, password, root, is_random = (
             next(filter(None, (self._setting(f"{prefix}_{name}") for prefix in prefixes)), "")
             for name in ("USER", "PASSWORD", "ROOT_PASSWORD", "RANDOM_ROOT_PASSWORD")
@@ -110,7 +110,7 @@ class Server:
 
     @property
     def _path(self) -> str:
-        if short_name(self.image) != "postgres":
+        if program_of(self.image) != "postgres":
             return f"/var/lib/mysql/{ACCOUNTS}"
         return f"{self.variables.get('PGDATA', '/var/lib/postgresql/data')}/{ACCOUNTS}"
 

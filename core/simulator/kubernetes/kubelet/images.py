@@ -12,6 +12,7 @@ from typing import Literal
 
 from pydantic import TypeAdapter, ValidationError
 
+from core.model.databases import program_of
 from core.model.images.facts import ImageFacts
 from core.model.images.well_known import well_known_facts
 from core.model.schema.image_reference import ImageReference
@@ -77,14 +78,9 @@ _MISSING_IMAGE_MARKERS = ("no-such", "does-not-exist")
 _reference: TypeAdapter[str] = TypeAdapter(ImageReference)
 
 
-def short_name(image: str) -> str:
-    """The last part of an image's name, without tag and digest."""
-    return image.partition("@")[0].rpartition("/")[2].partition(":")[0]
-
-
 def behaviour(image: str) -> Behaviour:
     """The behaviour of an image. Unknown images with names such as "api", "service" or "worker" log JSON."""
-    name = short_name(image)
+    name = program_of(image)
     if well_known := _IMAGES.get(name):
         return well_known
     return _JSON if any(part in ("api", "service", "worker", "backend") for part in name.split("-")) else _DEFAULT

@@ -7,11 +7,12 @@ import shlex
 from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from core.model.databases import program_of
 from core.simulator.errors import MachineError
 from core.simulator.kubernetes.errors import ApiError
 from core.simulator.kubernetes.hooks import Streams
 from core.simulator.kubernetes.kubelet.databases import SERVERS, Server
-from core.simulator.kubernetes.kubelet.images import has_shell, short_name
+from core.simulator.kubernetes.kubelet.images import has_shell
 from core.simulator.kubernetes.kubelet.mounts import Mounts
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.kubernetes.unstructured import Object, format_time
@@ -67,7 +68,7 @@ class ContainerContext:
         built_in = {
             "/etc/hostname": f"{self.host}\n",
             "/etc/hosts": f"127.0.0.1\tlocalhost\n{self.ip}\t{self.host}\n",
-            "/etc/os-release": f'PRETTY_NAME="{short_name(self.container["image"])} (simulated)"\n',
+            "/etc/os-release": f'PRETTY_NAME="{program_of(self.container["image"])} (simulated)"\n',
             "/etc/resolv.conf": f"search {self._namespace}.svc.cluster.local svc.cluster.local cluster.local\n",
         }
         return built_in.get(path) or self.fixed_files.get(path) or dict(self._mounted()).get(path)
@@ -81,7 +82,7 @@ class ContainerContext:
     def server(self) -> Server | None:
         """The database that the container runs, if any."""
         image = self.container["image"]
-        return Server(image, self.environment(), self.file, self.mounts) if short_name(image) in SERVERS else None
+        return Server(image, self.environment(), self.file, self.mounts) if program_of(image) in SERVERS else None
 
     @property
     def _namespace(self) -> str:
@@ -288,7 +289,7 @@ def _exit(context: ContainerContext, arguments: list[str]) -> CommandResult:
 
 def _ps(context: ContainerContext, arguments: list[str]) -> CommandResult:
     words = [*(context.container.get("command") or ()), *(context.container.get("args") or ())]
-    program = shlex.join(words) or short_name(context.container["image"])
+    program = shlex.join(words) or program_of(context.container["image"])
     return CommandResult(0, f"PID   USER     TIME  COMMAND\n    1 root      0:00 {program}\n")
 
 

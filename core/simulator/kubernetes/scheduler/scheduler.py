@@ -7,6 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import partial
 
+from core.simulator.kubernetes.history import Event
 from core.simulator.kubernetes.objects import ApiError, Objects
 from core.simulator.kubernetes.pods import PodRow, pod_row
 from core.simulator.kubernetes.recorder import Recorder
@@ -16,7 +17,7 @@ from core.simulator.kubernetes.scheduler.scoring import choose_node
 from core.simulator.kubernetes.scheduler.volumes import VolumeNeeds, volume_needs
 from core.simulator.kubernetes.storage import CLAIMS, CLASSES, SELECTED_NODE, VOLUMES
 from core.simulator.kubernetes.unstructured import Key, Object, with_condition, with_fields
-from core.simulator.kubernetes.work_loop import run_work_loop
+from core.simulator.kubernetes.work_loop import cancel_tasks, follow, run_work_loop
 
 NAME = "default-scheduler"
 
@@ -42,27 +43,16 @@ class Scheduler:
         """Start the tasks and return at once."""
         self._recorder = Recorder(self.objects, self.clock, NAME)
         work = run_work_loop(self._wake, self.usable, self._pending_work)
-        self._tasks = [asyncio.create_task(coroutine) for coroutine in (self._listen(), work)]
+        changes = follow(self.objects, _WATCHED, self._sync_all, self._handle)
+        self._tasks = [asyncio.create_task(changes), asyncio.create_task(work)]
 
     async def stop(self) -> None:
         """Stop the tasks; pending pods stay pending."""
-        for task in self._tasks:
-            task.cancel()
-        await asyncio.gather(*self._tasks, return_exceptions=True)
+        await cancel_tasks(self._tasks)
 
-    async def _listen(self) -> None:
-        while True:
-            subscription = self.objects.subscribe(*_WATCHED)
-            try:
-                self._sync_all()
-                while True:
-                    for event in await subscription.batch():
-                        self._sync_object(event.resource, (event.namespace, event.name))
-            except ApiError as error:
-                if error.status != 410:
-                    raise
-            finally:
-                subscription.close()
+    def _handle(self, events: list[Event]) -> None:
+        for event in events:
+            self._sync_object(event.resource, (event.namespace, event.name))
 
     def _sync_all(self) -> None:
         known_pods = {*self._bound, *self._pending, *self._unschedulable}

@@ -84,7 +84,7 @@ class Replicas:
             row = await (await self._context.cluster()).read(self._path("Deployment"), DeploymentRow)
             return deployment_rollout(row).complete and bool(live["spec"]["replicas"])
         new = [row for row in await self._pods() if live and not is_outdated(row, _digest(live))]
-        restarts = sum(status.restart_count for row in new for status in row.status.container_statuses)
+        restarts = sum(row.status.restarts for row in new)
         return bool(new) and all(map(pod_ready, new)) and not restarts
 
     async def keep(self) -> None:

@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from core.model.databases import program_of
 from core.simulator.kubernetes.kubelet import images
 
 
@@ -42,7 +43,7 @@ def test_lifetime_without_a_command_follows_from_the_image() -> None:
     ("image", "name"), [("a.example.org:5000/team/site:1.2", "site"), ("nginx", "nginx"), ("x/redis@sha256:0", "redis")]
 )
 def test_short_names(image: str, name: str) -> None:
-    assert images.short_name(image) == name
+    assert program_of(image) == name
 
 
 def test_container_listens_on_image_ports_and_declared_ports() -> None:
