@@ -86,14 +86,6 @@ def write_identity(machine: Machine, data_directory: str, identity: Identity, da
     machine.files.write(f"{data_directory}/{DATABASE}", database, 0o600)
 
 
-def cluster_at(world: World, machine: Machine) -> EtcdCluster | None:
-    """The cluster with a running member on a machine, with or without quorum."""
-    candidates = (
-        etcd_cluster for etcd_cluster in world.etcd_clusters.values() if etcd_cluster.at(machine.address) is not None
-    )
-    return next(candidates, None)
-
-
 def _add_cluster(world: World, etcd_cluster: EtcdCluster) -> None:
     key = key_of(etcd_cluster.id)
     etcd_cluster.pace = lambda: world.pace

@@ -6,7 +6,6 @@ from rich.segment import Segment
 from textual.color import Color
 from textual.content import Content
 from textual.filter import LineFilter
-from textual.markup import escape
 
 from core.support.cleaning import clean_line, without_controls
 
@@ -24,8 +23,3 @@ class ControlFilter(LineFilter):
 def plain_title(text: str) -> Content:
     """A title for a border, which would read a `str` as markup."""
     return Content(clean_line(text))
-
-
-def plain_markup(text: str) -> str:
-    """Markup that shows this text."""
-    return escape(clean_line(text))

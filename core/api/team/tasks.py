@@ -95,3 +95,17 @@ class Message:
     """What was done, in words."""
 
     message: str
+
+
+@dataclass(frozen=True, slots=True)
+class Saved:
+    message: str
+    warnings: tuple[str, ...]
+
+    def __str__(self) -> str:
+        return "\n".join([self.message, *(f"warning: {warning}" for warning in self.warnings)])
+
+
+@dataclass(frozen=True, slots=True)
+class MissingLayers:
+    layers: list[str]

@@ -9,12 +9,12 @@ from __future__ import annotations
 import hashlib
 import shutil
 from pathlib import Path
-from typing import Annotated
 
 import msgspec
 
 from core.machines.artifacts.download import Downloads
 from core.machines.artifacts.table import Release
+from core.model.images.oci import ImageManifest, Platform
 from core.support.decodable import decodable
 from core.support.errors import Refusal
 from core.support.tar import tarfile
@@ -27,24 +27,6 @@ _MEDIA_TYPES = (
 )
 
 
-class _Platform(msgspec.Struct, frozen=True):
-    os: str = ""
-    architecture: str = ""
-
-
-class _Descriptor(msgspec.Struct, frozen=True):
-    digest: Annotated[str, msgspec.Meta(pattern=r"^sha256:[0-9a-f]{64}\Z")]
-    platform: _Platform = _Platform()
-
-
-class _Manifest(msgspec.Struct, frozen=True):
-    """An index, which has `manifests`, or the manifest of one platform, which has `layers`."""
-
-    manifests: tuple[_Descriptor, ...] = ()
-    config: _Descriptor | None = None
-    layers: tuple[_Descriptor, ...] = ()
-
-
 async def layers(downloads: Downloads, url: str, arch: str) -> list[tuple[str, str]]:
     """The URL and sha256 of each layer of the image whose manifest is at `url`, from the top one down.
 
@@ -54,7 +36,7 @@ async def layers(downloads: Downloads, url: str, arch: str) -> list[tuple[str, s
     repository = url.rpartition("/manifests/")[0]
     manifest = await _manifest(downloads, url)
     if manifest.manifests:
-        digest = next((entry.digest for entry in manifest.manifests if entry.platform == _Platform("linux", arch)), "")
+        digest = next((entry.digest for entry in manifest.manifests if entry.platform == Platform("linux", arch)), "")
         if not digest:
             raise Refusal(f"{url} lists no image for {arch}")
         manifest = await _manifest(downloads, f"{repository}/manifests/{digest}", digest)
@@ -91,13 +73,13 @@ async def _verified(downloads: Downloads, url: str, digest: str) -> bytes:
     return content
 
 
-async def _manifest(downloads: Downloads, url: str, digest: str = "") -> _Manifest:
+async def _manifest(downloads: Downloads, url: str, digest: str = "") -> ImageManifest:
     return _parsed(await _verified(downloads, url, digest), url)
 
 
-def _parsed(content: bytes, url: str) -> _Manifest:
+def _parsed(content: bytes, url: str) -> ImageManifest:
     try:
-        return msgspec.json.decode(content, type=decodable(_Manifest))
+        return msgspec.json.decode(content, type=decodable(ImageManifest))
     except msgspec.DecodeError as error:
         raise Refusal(f"{url} is not the manifest of an image: {error}") from None
 

@@ -4,27 +4,18 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
 from typing import Any
 
 from core.api.home.choices import CloudChoices
 from core.api.home.documents import DocumentState, SavedDraft
 from core.api.team.interface import DocumentFile
+from core.api.team.tasks import Saved
 from core.model.problem import Problem
 from core.remote.client import Client, path_of
 from core.remote.parts.layers import send_layers
 from core.remote.parts.secrets import names_in, readable_secrets
 from core.remote.tasks import after_a_change
 from core.support.errors import NotFound
-
-
-@dataclass(frozen=True, slots=True)
-class _Saved:
-    message: str
-    warnings: tuple[str, ...]
-
-    def __str__(self) -> str:
-        return "\n".join([self.message, *(f"warning: {warning}" for warning in self.warnings)])
 
 
 def document_body(document: DocumentFile, secrets: Mapping[str, bytes]) -> dict[str, Any]:
@@ -74,7 +65,7 @@ class ServerDocuments:
 
     async def _put(self, environment: str, document: DocumentFile, body: Mapping[str, Any]) -> str:
         """The draft comes first: it creates the environment, and one with mistakes needs no layers."""
-        saved = await self._client.send("PUT", path_of(environment, "draft"), _Saved, body)
+        saved = await self._client.send("PUT", path_of(environment, "draft"), Saved, body)
         with after_a_change("the draft is saved, but its images are not on the server"):
             await send_layers(self._client, environment, document)
         return str(saved)

@@ -3,20 +3,15 @@
 from __future__ import annotations
 
 import asyncio
-from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from core.api.team.interface import DocumentFile
+from core.api.team.tasks import MissingLayers
 from core.remote.client import Client, path_of
 
 if TYPE_CHECKING:
     from core.store.images.layers import Layer
-
-
-@dataclass(frozen=True, slots=True)
-class _Missing:
-    layers: list[str]
 
 
 async def send_layers(client: Client, environment: str, document: DocumentFile) -> None:
@@ -24,7 +19,7 @@ async def send_layers(client: Client, environment: str, document: DocumentFile) 
     if not any(attachment.layers for attachment in document.attachments.values()):
         return
     waiting = await asyncio.to_thread(_waiting, document)
-    missing = await client.post(path_of(environment, "layers"), _Missing, {"layers": list(waiting)})
+    missing = await client.post(path_of(environment, "layers"), MissingLayers, {"layers": list(waiting)})
     for layer in (waiting[each] for each in missing.layers if each in waiting):
         path, headers = path_of(environment, "layers", layer.id), {"Content-Type": "application/octet-stream"}
         with layer.file.open("rb") as content:

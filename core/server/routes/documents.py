@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from functools import partial
 from typing import Annotated
 
@@ -12,7 +11,7 @@ from pydantic import Field
 from core.api.home.choices import CloudChoices
 from core.api.home.documents import DocumentState, SavedDraft
 from core.api.team.errors import InvalidRequest, NotAllowed
-from core.api.team.tasks import Message, StoredSecret
+from core.api.team.tasks import Message, Saved, StoredSecret
 from core.model.base import Integer
 from core.model.problem import DocumentError, Problem
 from core.model.schema.declaration import require_environment_name
@@ -38,12 +37,6 @@ class NewName(Body):
 
 class NewSecrets(Body):
     secrets: Secrets
-
-
-@dataclass(frozen=True, slots=True)
-class Saved:
-    message: str
-    warnings: tuple[str, ...]
 
 
 @router.get("/environments/{environment}/document")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from pathlib import Path as File
 from typing import Annotated
 
@@ -11,7 +10,7 @@ from pydantic import Field
 
 from core.agent.common.quantities import size_text
 from core.api.team.errors import TooLarge
-from core.api.team.tasks import Message
+from core.api.team.tasks import Message, MissingLayers
 from core.model.schema.strings import Digest
 from core.server import limits
 from core.server.routes.bodies import Body
@@ -30,11 +29,6 @@ class OfferedLayers(Body):
     """The layers of a document's own images, as `rootfs.diff_ids` of their configurations list them."""
 
     layers: Annotated[tuple[Digest, ...], Field(max_length=10_000)]
-
-
-@dataclass(frozen=True, slots=True)
-class MissingLayers:
-    layers: list[str]
 
 
 @router.post("/environments/{environment}/layers")

@@ -9,10 +9,10 @@ from core.cluster.daemons.etcd import DATA, etcdctl, find_member, leader_endpoin
 from core.machines.ssh.connections import Connections
 from core.simulator.etcd.cluster import CONTACT_SECONDS, SYNC_SECONDS
 from core.simulator.etcd.keys import Range
-from core.simulator.etcd_clusters import cluster_at
 from core.simulator.machine.machine import Machine
 from core.simulator.world import World
 from tests.simulator.conftest import Maker
+from tests.simulator.etcd.finding import cluster_at
 from tests.simulator.etcd.machines import peer, prepare
 from tests.simulator.keys import Keys
 

@@ -17,11 +17,11 @@ from core.kube.rows import PodRow
 from core.kube.rows.status_text import pod_ready
 from core.kube.streams.exec import execute
 from core.machines.ssh.connections import Connections
-from core.simulator.etcd_clusters import cluster_at
 from core.simulator.kubernetes.unstructured import Object
 from core.simulator.machine.machine import Machine
 from core.simulator.world import World
 from core.workloads.pods.actions import list_command, stop_command
+from tests.simulator.etcd.finding import cluster_at
 from tests.simulator.etcd.machines import prepare_calico, template
 from tests.simulator.kubernetes.control_plane import UNIT, client
 

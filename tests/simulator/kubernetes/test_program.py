@@ -8,10 +8,10 @@ import pytest
 
 from core.cluster.spec.pki import Pki
 from core.kube.client.errors import Busy
-from core.simulator.etcd_clusters import cluster_at
 from core.simulator.machine.machine import Machine
 from core.simulator.world import World
 from core.support.errors import Unreachable
+from tests.simulator.etcd.finding import cluster_at
 from tests.simulator.kubernetes.control_plane import PKI, UNIT, client
 
 

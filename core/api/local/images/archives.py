@@ -19,6 +19,7 @@ import msgspec
 
 from core.agent.common.quantities import size_text
 from core.model.attachments.images import parse_config
+from core.model.images.oci import ImageManifest, Platform
 from core.store.images.layers import Layers
 from core.support.decodable import decodable
 from core.support.errors import Refusal
@@ -36,28 +37,6 @@ class _Saved(msgspec.Struct, frozen=True, rename="pascal"):
 
     config: str
     layers: tuple[str, ...]
-
-
-class _Platform(msgspec.Struct, frozen=True):
-    os: str = ""
-    architecture: str = ""
-
-
-class _Descriptor(msgspec.Struct, frozen=True):
-    digest: str
-    platform: _Platform = _Platform()
-
-    @property
-    def member(self) -> str:
-        return f"blobs/{self.digest.replace(':', '/')}"
-
-
-class _Manifest(msgspec.Struct, frozen=True):
-    """An index, which has `manifests`, or the manifest of an image."""
-
-    manifests: tuple[_Descriptor, ...] = ()
-    config: _Descriptor | None = None
-    layers: tuple[_Descriptor, ...] = ()
 
 
 def read_archive(file: Path, layers: Layers, scratch: Path, architecture: str) -> bytes:
@@ -106,7 +85,7 @@ class _Archive:
     def _only_image(self, architecture: str) -> _Saved:
         images = self._images()
         if len(images) > 1:
-            images = [each for each in images if self._decoded(each.config, _Platform).architecture == architecture]
+            images = [each for each in images if self._decoded(each.config, Platform).architecture == architecture]
         if len(images) != 1:
             raise Refusal(f"which has {len(images) or 'no'} images for {architecture}", fix=_ALLOWED)
         return images[0]
@@ -123,7 +102,7 @@ class _Archive:
 
     def _listed(self, member: str, depth: int) -> Iterator[_Saved]:
         """An index may name platforms that were not saved, and attestations, whose system is "unknown"."""
-        manifest = self._decoded(member, _Manifest)
+        manifest = self._decoded(member, ImageManifest)
         if manifest.config:
             yield _Saved(manifest.config.member, tuple(layer.member for layer in manifest.layers))
         for inner in {each.member for each in manifest.manifests if each.platform.os != "unknown"} if depth else ():

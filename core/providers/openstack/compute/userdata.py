@@ -16,9 +16,6 @@ import yaml
 IDENTITY_FILE = "/etc/gondolier/identity.json"
 """The file that identifies a machine to users and programs on it. We rely on its pinned host key instead."""
 
-MAX_SIZE = 65535
-"""The size limit of encoded user data in Nova, in bytes."""
-
 
 @dataclass(frozen=True, slots=True)
 class FirstBoot:

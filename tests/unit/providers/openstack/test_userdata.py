@@ -15,7 +15,7 @@ from core.model.schema.providers import OpenStack
 from core.providers.openstack.compute.boot_volumes import boot_source
 from core.providers.openstack.compute.infrastructure import Placement
 from core.providers.openstack.compute.server_creation import server_fields
-from core.providers.openstack.compute.userdata import IDENTITY_FILE, MAX_SIZE, FirstBoot, cloud_config, encoded
+from core.providers.openstack.compute.userdata import IDENTITY_FILE, FirstBoot, cloud_config, encoded
 from core.providers.openstack.networking.networks import PortLocation
 from core.providers.openstack.objects.offerings import Offerings
 from core.providers.openstack.objects.records import Port
@@ -59,7 +59,7 @@ def test_the_identity_file_is_written() -> None:
 def test_user_data_is_encoded_for_nova() -> None:
     text = cloud_config(first_boot())
     assert base64.b64decode(encoded(text)).decode() == text
-    assert len(encoded(text)) < MAX_SIZE
+    assert len(encoded(text)) < 65535, "Nova's limit"
 
 
 def test_a_server_boots_from_its_image_or_from_a_volume_that_ends_with_it() -> None:
