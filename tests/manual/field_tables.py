@@ -110,10 +110,10 @@ def _default(field):
 
 
 def _default_text(field):
-    if field.is_required():
+    """An empty text stands for a required field that another one can replace."""
+    if field.is_required() or (default := _default(field)) == "":
         return "required"
-    default = _default(field)
-    return _code(default) if isinstance(default, int | float) or (isinstance(default, str) and default) else "none"
+    return _code(default) if isinstance(default, int | float | str | Enum) else "none"
 
 
 def _code(value):

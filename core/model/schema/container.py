@@ -211,8 +211,8 @@ class Application(Declared):
     name: DnsLabel
     """The name of the application and its container. Example: `site`."""
     image: ImageReference = Field("", description="an image reference, such as nginx:1.29")
-    """The container image to run; if the registry lacks or refuses it, a deployment, recreation or restart fails after
-    20 seconds."""
+    """The container image, unless `build` makes it; if the registry lacks or refuses it, a run fails after 20
+    seconds."""
     build: Build | None = Field(
         None,
         description="a folder, or a mapping with context, dockerfile, target, args, platform",

@@ -31,9 +31,9 @@ class SshLogin(Declared):
         default_factory=lambda fields: None if fields.get("ssh_config") else 22,
         description="a whole number from 1 to 65535",
     )
-    """The port of the machine's SSH server. Example: `2222`."""
+    """The port of the machine's SSH server. Default: 22. Example: `2222`."""
     user: Line | None = Field(default_factory=root_unless_configured, description="the name of the user for the login")
-    """The account that SSH logs in to. Example: `debian`."""
+    """The account that SSH logs in to. Default: `root`. Example: `debian`."""
     key_file: FilePath | None = Field(None, description="the path of the private key for the login")
     """Your private SSH key; required without `agent` and `ssh_config`. Example: `~/.ssh/id_ed25519`."""
     passphrase: SecretReference | None = Field(None, description=ALLOWED)

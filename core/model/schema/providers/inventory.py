@@ -32,7 +32,7 @@ class InventoryMachine(SshLogin, _Named):
     user: Line | None = Field(
         default_factory=root_unless_configured, description="the name of a user who may become root"
     )
-    """The account that SSH logs in to; one other than root needs `sudo`. Example: `debian`."""
+    """The account that SSH logs in to; one other than root needs `sudo`. Default: `root`. Example: `debian`."""
     sudo_password: SecretReference | None = Field(None, description=ALLOWED)
     """Where the password is read from if sudo asks for one."""
     roles: tuple[Literal["control-plane", "worker", "gateway", "docker-host", "jump"], ...] = Field(
