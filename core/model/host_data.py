@@ -6,7 +6,6 @@ import posixpath
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from core.model.images.facts import plain_path
 from core.model.schema.components import Component
 from core.model.schema.container import HostPathVolume
 from core.model.schema.declaration import Declaration
@@ -105,3 +104,8 @@ def _mappings(parent: dict[str, Any], key: str) -> list[dict[str, Any]]:
     """A custom resource may have anything under these keys."""
     items = parent.get(key)
     return [item for item in items if isinstance(item, dict)] if isinstance(items, list | tuple) else []
+
+
+def plain_path(path: str) -> str:
+    """A path in a container as runtimes compare it: absolute, and without `.` or repeated and trailing slashes."""
+    return posixpath.normpath(f"/{path.lstrip('/')}")

@@ -157,3 +157,7 @@ def format_endpoint(value: ConnectionValue, address: str, port: int) -> str:
         case "url":
             return f"{value.scheme}://{address}:{port}"
     return f"{address}:{port}"
+
+
+def text_of(value: Value) -> str:
+    return value.text if isinstance(value, MarkedSecret) else value

@@ -23,8 +23,9 @@ from core.environment.context import EnvironmentContext
 from core.kube.client import paths
 from core.machines.images.cri import Mount, container_mounts
 from core.machines.subdirectories import Subdirectory
+from core.model.host_data import plain_path
 from core.model.images.coverage import NestedVolume, persistent_place
-from core.model.images.facts import ImageFacts, plain_path
+from core.model.images.facts import ImageFacts
 from core.model.schema.container import Application, HostPathVolume
 from core.workloads.pods.claims import LOCAL_DATA_DIRECTORY
 

@@ -19,8 +19,8 @@ from core.environment.anonymous_volumes.records import (
 from core.environment.host_context import HostContext
 from core.machines.ssh.connection import Connection
 from core.machines.subdirectories import Subdirectory
+from core.model.host_data import plain_path
 from core.model.images.coverage import NestedVolume, enclosing, persistent_place
-from core.model.images.facts import plain_path
 from core.model.schema.container import Application, ClaimVolume
 from core.workloads.docker.engine import Container, Engine, open_engine
 from core.workloads.docker.image_volumes import subdirectory_of

@@ -10,8 +10,8 @@ import msgspec
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.rows.common import Owner, Part
+from core.model.host_data import plain_path
 from core.model.images.coverage import enclosing
-from core.model.images.facts import plain_path
 from core.workloads.pods.image_volumes import COVERED
 from core.workloads.pods.jobs.manifests import JOB_OF
 from core.workloads.pods.rendering import volume_name

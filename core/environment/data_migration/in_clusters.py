@@ -20,7 +20,7 @@ from core.kube.rows import PodRow
 from core.kube.rows.status_text import pod_ready
 from core.machines.ssh.connection import Connection
 from core.machines.unit_actions import start_command
-from core.model.images.facts import plain_path
+from core.model.host_data import plain_path
 from core.model.schema.container import ClaimVolume
 from core.support.errors import Trouble
 from core.workloads.pods.actions import stop_command

@@ -19,7 +19,6 @@ from core.api.status import (
 from core.cluster.daemons.docker_engine import cgroup_parent, smaller_mtu
 from core.cluster.health.conditions import CHECK_TIMEOUT
 from core.engine.step import Step
-from core.environment.alerts.docker_agent import agent_steps
 from core.environment.applications.endpoints import record_endpoints
 from core.environment.applications.images import own_facts
 from core.environment.applications.pins import pins_of
@@ -27,6 +26,7 @@ from core.environment.applications.rollouts import rollouts_of
 from core.environment.applications.variables import value_sources
 from core.environment.cloud_network import ports_steps, published_ports
 from core.environment.context import EnvironmentContext
+from core.environment.docker_hosts.alerts import agent_steps
 from core.environment.docker_hosts.engine import DOCKER, machine_steps
 from core.environment.docker_hosts.jobs import has_jobs, job_steps
 from core.environment.docker_hosts.volumes import host_volume_steps

@@ -16,7 +16,6 @@ from core.kube.client.api import Cluster, Object
 from core.kube.client.errors import Conflict, Forbidden
 from core.kube.objects.edit_conflicts import align_server_fields, merge_edits
 from core.kube.objects.secret_text import as_stored, as_text, is_revealed, is_text_form, text_scalar
-from core.kube.writes.content import field_at
 from core.model.parsing.yaml_reader import SyntaxProblem, UnreadableYaml
 from core.model.parsing.yaml_reader import read as read_tree
 from core.model.parsing.yaml_writer import represent_text
@@ -208,3 +207,10 @@ def _conflict(base: Object, ours: Object, theirs: Object, message: str) -> EditC
 def secret_values(secret: Object) -> dict[str, bytes]:
     """The values of a Secret, which the API holds as base64."""
     return {key: base64.b64decode(value) for key, value in sorted((secret.get("data") or {}).items())}
+
+
+def field_at(manifest: Any, path: tuple[str, ...]) -> Any:
+    """The value at a path, None if there is none."""
+    for name in path:
+        manifest = manifest.get(name) if isinstance(manifest, dict) else None
+    return manifest

@@ -10,9 +10,9 @@ from core.api.objects import Kind, Target
 from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
 from core.kube.client.errors import Conflict
-from core.kube.objects.editing import path_of
+from core.kube.objects.editing import field_at, path_of
 from core.kube.writes.changes import Change
-from core.kube.writes.content import changed_fields, content, field_at
+from core.kube.writes.content import changed_fields, content
 from core.kube.writes.sending import once_served
 from core.support.errors import Refusal, Trouble
 from core.support.redact.objects import has_placeholders, stored_form

@@ -8,8 +8,8 @@ from typing import Any
 from core.api.live.writing import ObjectChange, Verb
 from core.api.objects import Target
 from core.kube.client.api import Object
-from core.kube.objects.editing import to_yaml
-from core.kube.writes.content import content, field_at, tidy
+from core.kube.objects.editing import field_at, to_yaml
+from core.kube.writes.content import content, tidy
 from core.support.redact.objects import hide_secrets, stored_form
 
 _FIRST = ("CustomResourceDefinition", "Namespace", "ServiceAccount", "Secret", "ConfigMap", "PersistentVolume")

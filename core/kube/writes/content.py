@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import copy
 from collections.abc import Mapping, Sequence
-from typing import Any
 
 from core.api.built_in import built_in
 from core.kube.client.api import Object
 from core.kube.comparison.fields import find_differences
+from core.kube.objects.editing import field_at
 
 Path = tuple[str, ...]
 
@@ -81,13 +81,6 @@ def tidy(manifest: Object) -> Object:
     metadata = manifest["metadata"]
     kept = {name: value for name, value in metadata.items() if value or name not in ("labels", "annotations")}
     return manifest | {"metadata": kept}
-
-
-def field_at(manifest: Any, path: Path) -> Any:
-    """The value at a path, None if there is none."""
-    for name in path:
-        manifest = manifest.get(name) if isinstance(manifest, dict) else None
-    return manifest
 
 
 def remove_field(manifest: Object, path: Path) -> None:

@@ -11,7 +11,7 @@ from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
 from core.kube.client.errors import Absent, Forbidden
 from core.kube.objects.discovery import discover
-from core.kube.writes.content import field_at
+from core.kube.objects.editing import field_at
 
 MOST = 1000
 """The number of objects of one kind that are read."""

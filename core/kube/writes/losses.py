@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from core.kube.client.api import Object
-from core.kube.writes.content import Path, authored, field_at, kind_in, remove_field, with_fields_of
+from core.kube.objects.editing import field_at
+from core.kube.writes.content import Path, authored, kind_in, remove_field, with_fields_of
 
 _NEW_PODS = "its pods start anew: what they wrote outside volumes is gone"
 _NEW_REVISIONS = f"{_NEW_PODS}, and so are its earlier revisions"

@@ -13,8 +13,8 @@ import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from core.model.host_data import is_within
-from core.model.images.facts import ImageFacts, plain_path
+from core.model.host_data import is_within, plain_path
+from core.model.images.facts import ImageFacts
 from core.model.schema.container import Application, ClaimVolume, DockerVolume, HostPathVolume, TemporaryVolume
 from core.model.schema.container_settings import SHARED_MEMORY, account_ids
 

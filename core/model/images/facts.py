@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import posixpath
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
 import msgspec
 
+from core.model.host_data import plain_path
 from core.support.decodable import decodable
 from core.support.errors import Refusal
 
@@ -54,8 +54,3 @@ def _words(program: list[str] | str | None) -> tuple[str, ...]:
 def volume_paths(declared: Iterable[str]) -> tuple[str, ...]:
     """The paths at which a runtime mounts these volumes, without those that no runtime or document accepts."""
     return tuple(sorted({plain_path(path) for path in declared if ":" not in path} - {"/"}))
-
-
-def plain_path(path: str) -> str:
-    """A path in a container as runtimes compare it: absolute, and without `.` or repeated and trailing slashes."""
-    return posixpath.normpath(f"/{path.lstrip('/')}")

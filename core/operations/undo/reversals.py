@@ -5,9 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 
 from core.kube.client.api import Object
+from core.kube.objects.editing import field_at
 from core.kube.objects.relations import VOLUME
 from core.kube.writes.changes import Change
-from core.kube.writes.content import changed_fields, content, field_at, tidy, with_fields_of
+from core.kube.writes.content import changed_fields, content, tidy, with_fields_of
 from core.kube.writes.losses import as_new, lost_by_deleting, lost_by_scaling, lost_with, reserved_for
 from core.model.parsing.three_way_merge import merge
 from core.support.errors import Refusal

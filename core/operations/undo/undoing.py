@@ -12,9 +12,9 @@ from core.api.operations import Finished, Unconfirmed
 from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
 from core.kube.client.errors import Conflict, Forbidden
-from core.kube.objects.editing import path_of, require_namespace
+from core.kube.objects.editing import field_at, path_of, require_namespace
 from core.kube.writes.changes import Change
-from core.kube.writes.content import authored, field_at
+from core.kube.writes.content import authored
 from core.kube.writes.contents import read_contents
 from core.kube.writes.sending import send
 from core.operations.connections import ClusterConnections, client_of

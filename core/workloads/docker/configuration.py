@@ -27,9 +27,8 @@ from core.model.schema.scope import Protocol, Scope
 from core.store.vault import MarkedSecret
 from core.support.errors import Refusal
 from core.workloads.docker import labels
-from core.workloads.passwords.declared import text_of
 from core.workloads.variable_expansion import expand_non_secret, expand_variables, referenced_variables
-from core.workloads.variables import Value, is_file
+from core.workloads.variables import Value, is_file, text_of
 
 Configuration = dict[str, Any]
 

@@ -12,11 +12,10 @@ from core.model.databases import Database, Login, database_of
 from core.model.ports.connections import ApplicationHost, Unit, deployment_unit, find_target, scope_id
 from core.model.schema.container import Application
 from core.model.schema.env_values import ConnectionValue, SharedValue
-from core.store.vault import MarkedSecret
 from core.support.errors import Refusal, Unknown
 from core.workloads.passwords.records import PasswordRecord
 from core.workloads.variable_expansion import expand_variables
-from core.workloads.variables import Resolver, Value, ValueSources
+from core.workloads.variables import Resolver, Value, ValueSources, text_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -99,10 +98,6 @@ def declared_servers(sources: ValueSources) -> Iterator[Server]:
     for _, host, application in sources.declaration.applications():
         if database := database_of(application):
             yield Server(sources, host, application, database)
-
-
-def text_of(value: Value) -> str:
-    return value.text if isinstance(value, MarkedSecret) else value
 
 
 def holding(values: Mapping[str, Value], passwords: Sequence[str]) -> list[str]:

@@ -8,8 +8,9 @@ from __future__ import annotations
 import shlex
 from copy import deepcopy
 
+from core.model.host_data import plain_path
 from core.model.images.coverage import NestedVolume, nested_volumes
-from core.model.images.facts import ImageFacts, plain_path
+from core.model.images.facts import ImageFacts
 from core.model.schema.container import Application, ClaimVolume, TemporaryVolume
 from core.model.schema.container_settings import account_ids
 from core.model.schema.pod import KubernetesPod
