@@ -17,7 +17,7 @@ from core.machines.facts import gather
 from core.machines.packages import install
 from core.machines.ssh.connection import Connection
 from core.machines.state import DesiredState, Directory, File
-from core.support.errors import Refusal
+from core.support.errors import Trouble
 
 PACKAGE = "python3"
 
@@ -72,7 +72,7 @@ def _imported_by(module: str) -> set[str]:
 async def agent_command(connection: Connection, *arguments: str, may_install: bool = False) -> str:
     """The command that runs this release's agent on a machine.
 
-    One that 0.5.0 has deployed may lack Python: it gets that if the caller `may_install`, else `Refusal` is raised.
+    One that 0.5.0 has deployed may lack Python: it gets that if the caller `may_install`, else `Trouble` is raised.
     """
     return f"{command_for(await _location(connection, may_install))} {shlex.join(arguments)}".strip()
 
@@ -89,7 +89,7 @@ async def _location(connection: Connection, may_install: bool) -> str:
         return PATH
     if PACKAGE not in facts.packages:
         if not may_install:
-            raise Refusal(f"it lacks the package {PACKAGE}", where=connection.name, fix="deploy the environment")
+            raise Trouble(f"it lacks the package {PACKAGE}", where=connection.name, fix="deploy the environment")
         await install(connection, [PACKAGE], _log, None)
     if TEMPORARY not in current:
         await connection.put(temporary)

@@ -31,7 +31,7 @@ def judged_run(site: Site, *words: str) -> dict[str, tuple[Any, Watch]]:
         report = site.run(*words, "--json", timeout=1200)
         first = site.visit()
     downtimes = json.loads(report.splitlines()[-1])["costs"]
-    compared = {name: (cost_of(name, downtimes), watch) for name, watch in watches.items()}
+    compared = {name: (downtime_of(name, downtimes), watch) for name, watch in watches.items()}
     for cost, watch in compared.values():
         print(f"FIGURE {cost}; client: {watch.failed} of {watch.requests} failed, away {watch.away:.1f} s")
     assert first.harm == Harm.NONE, first
@@ -40,7 +40,7 @@ def judged_run(site: Site, *words: str) -> dict[str, tuple[Any, Watch]]:
     return compared
 
 
-def cost_of(application: str, downtimes: list[Any]) -> Any:
+def downtime_of(application: str, downtimes: list[Any]) -> Any:
     matching = [cost for cost in downtimes if application in cost["name"]]
     assert len(matching) == 1, f"{application} in {downtimes}"
     return matching[0]

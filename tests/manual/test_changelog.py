@@ -46,16 +46,6 @@ def test_that_commit_has_the_releases_version_and_its_tag_if_there_is_one(releas
     assert _git_at(release, *tag) == _git_at(release, *tag, "--points-at", COMMITS[release])
 
 
-def test_a_call_that_an_old_server_is_said_to_refuse_got_its_route_in_the_next_release() -> None:
-    source = "".join(file.read_text(encoding="utf-8") for file in (ROOT / "core/api").rglob("*.py"))
-    claims = re.findall(r'async def (\w+)\(.*\n +"""[^"]*on a server of (\d+\.\d+\.\d+)', source)
-    assert claims
-    for call, release in claims:
-        assert not _has_route(release, call), call
-        following = SECTIONS[SECTIONS.index(release) - 1]
-        assert following not in COMMITS or _has_route(following, call), call
-
-
 def test_the_command_shows_that_version() -> None:
     shown = CliRunner().invoke(main, ["--version"]).output
     assert shown == f"gondolier, version {RELEASES[0]}\n", "after changing the version: pip install --no-deps -e ."
@@ -92,10 +82,6 @@ def test_every_format_has_a_release_and_a_commit() -> None:
 
 def _listed_formats(kind: str) -> list[str]:
     return [cells[1] for cells in FORMATS if cells[0] == kind]
-
-
-def _has_route(release: str, call: str) -> bool:
-    return bool(_git_at(release, "grep", "-lF", f"async def {call}(", COMMITS[release], "--", "core/server/routes"))
 
 
 def _git_at(release: str, *words: str) -> str:

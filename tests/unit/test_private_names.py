@@ -90,8 +90,7 @@ def test_no_private_module_or_attribute_is_reached_in_a_way_that_ruff_misses() -
 
 
 def test_no_module_is_put_into_the_import_cache() -> None:
-    """The exception is the text of a script, which gives a machine's own Python the modules of a rehearsal."""
-    assert _files_with(r"sys\.modules(\[.+\] = |\.(setdefault|update)\()") == {"core/agent/rehearsals/jobs.py"}
+    assert _files_with(r"sys\.modules(\[.+\] = |\.(setdefault|update)\()") == set()
 
 
 def test_one_module_imports_the_undocumented_part_of_asyncio() -> None:

@@ -90,7 +90,7 @@ class Answer(NamedTuple):
 def ask(requests: Sequence[Request], trust: ssl.SSLContext | None = None) -> list[Answer]:
     """The answers, in the order of the requests. Blocking; each request ends within its timeout.
 
-    Only the operator's computer verifies certificates, with `trust`.
+    `trust` verifies certificates, in place of OpenSSL's default CAs.
     """
     batches = (requests[start : start + AT_ONCE] for start in range(0, len(requests), AT_ONCE))
     return [answer for batch in batches for answer in _ask_at_once(batch, trust)]
@@ -202,14 +202,16 @@ def _connect(request: Request, trust: ssl.SSLContext | None) -> socket.socket:
     if not request.tls:
         return connection
     with connection:
-        context = trust if trust and request.verify else _unverified_tls()
-        return context.wrap_socket(connection, server_hostname=concrete_name(request.host) or request.address)
+        name = concrete_name(request.host) or request.address
+        return _tls(request, trust).wrap_socket(connection, server_hostname=name)
 
 
-def _unverified_tls() -> ssl.SSLContext:
+def _tls(request: Request, trust: ssl.SSLContext | None) -> ssl.SSLContext:
     """Nothing secret is sent, so a certificate matters only where it is the subject of the request."""
     import ssl
 
+    if request.verify:
+        return trust or ssl.create_default_context()
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     return context

@@ -35,7 +35,7 @@ class BackupLabel:
 
 @dataclass(frozen=True, slots=True)
 class WrittenBackup:
-    """A new backup: a message for the user, the data that it lacks, and what saving its volumes has cost visitors."""
+    """A new backup: a message for the user, the data that it lacks, and the downtime of saving its volumes."""
 
     message: str
     omitted: tuple[str, ...] | None

@@ -57,7 +57,7 @@ from core.environment.firewall.steps import firewall_steps
 from core.environment.machine_ownership import reclaim_machines
 from core.environment.plan.preflight import preflight
 from core.environment.restore.checks import (
-    Target,
+    RestoreTarget,
     describe_newer_objects,
     key_warnings,
     restore_losses,
@@ -214,7 +214,7 @@ class Restores:
 
     async def _examine(
         self, context: EnvironmentContext, source: RestoreSource, accepted: Collection[str], *, roll_back: bool
-    ) -> tuple[list[Target], Consent]:
+    ) -> tuple[list[RestoreTarget], Consent]:
         targets = await restore_targets(context, source)
         if roll_back:
             parse_stored(former_document(context.declared, targets), context.name)
@@ -233,7 +233,7 @@ class Restores:
         self,
         site: Site,
         source: RestoreSource,
-        targets: Sequence[Target],
+        targets: Sequence[RestoreTarget],
         printer: Printer,
         entry: OpenEntry,
         *,
@@ -336,7 +336,7 @@ def _loss_warnings(consent: Consent) -> list[str]:
 
 
 def _notes(
-    context: EnvironmentContext, source: RestoreSource, targets: Sequence[Target], *, roll_back: bool
+    context: EnvironmentContext, source: RestoreSource, targets: Sequence[RestoreTarget], *, roll_back: bool
 ) -> list[str]:
     """The notes about volumes, keys and versions."""
     notes = [

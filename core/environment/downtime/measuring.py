@@ -172,7 +172,7 @@ class DowntimeMeter:
             verdict = await (self._conclude_changes(impatient) if self._sampler.activities else self._tell(impatient))
         if self._error is not None:
             reason = describe_error(self._error)
-            self._report(f"what the run has cost visitors is not fully known: {reason}", "warning")
+            self._report(f"the downtime of this run is not fully known: {reason}", "warning")
         return verdict
 
     async def _tell(self, impatient: asyncio.Event) -> Verdict:

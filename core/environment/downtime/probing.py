@@ -178,10 +178,10 @@ def _targets(context: EnvironmentContext, routes: Sequence[Route]) -> Iterator[T
         if route.port is not None:
             first.setdefault(port_of(route), route)
     by_site = {route.site: route for route in first.values()}
-    doors = {site: _reachable(context, entrances(context, route)) for site, route in by_site.items()}
+    reachable = {site: _reachable(context, entrances(context, route)) for site, route in by_site.items()}
     for port, route in first.items():
-        publics = Counter(entrance.public for entrance in doors[route.site])
-        for entrance, is_direct in doors[route.site].items():
+        publics = Counter(entrance.public for entrance in reachable[route.site])
+        for entrance, is_direct in reachable[route.site].items():
             address = entrance.public if route.public else entrance.address
             is_visible = (is_direct or address != entrance.address) and not (route.limited or route.closed)
             outside = route.request(address) if is_visible else None

@@ -94,7 +94,7 @@ class Sampler:
                 rounds.pop()[1].cancel()
 
     def _send(self, now: float, due: Sequence[Tally], *, over_ssh: bool) -> None:
-        if targets := [tally.next_way() for tally in due if self._needs_ssh(tally) == over_ssh]:
+        if targets := [tally.next_target() for tally in due if self._needs_ssh(tally) == over_ssh]:
             self._rounds[over_ssh].append((now, asyncio.create_task(self._ask(targets))))
 
     def _needs_ssh(self, tally: Tally) -> bool:

@@ -43,7 +43,7 @@ class Tally:
         """The seconds that it has been away without a break."""
         return self._latest - self._since if self.is_away else 0.0
 
-    def next_way(self) -> Target:
+    def next_target(self) -> Target:
         """The targets take turns, as the addresses of one name do."""
         self._turn += 1
         return self.targets[self._turn % len(self.targets)]

@@ -161,11 +161,11 @@ class _Visitor:
 
     async def _try(self, outcomes: dict[Hops, Answer], patience: float) -> list[HopAnswers]:
         doubtful = [hops for hops, answer in outcomes.items() if not hops.is_sound(answer)]
-        ways = sorted(doubtful, key=lambda hops: outcomes[hops].served)[:_MAX_TRIALS]
-        machines = (machine for hops in ways if not outcomes[hops].no_route for machine in hops.machines)
-        send = partial(self._ask_along, [hops.route for hops in ways], patience)
+        suspects = sorted(doubtful, key=lambda hops: outcomes[hops].served)[:_MAX_TRIALS]
+        machines = (machine for hops in suspects if not outcomes[hops].no_route for machine in hops.machines)
+        send = partial(self._ask_along, [hops.route for hops in suspects], patience)
         answers, firewalls = await watching_firewalls(self.context, machines, send)
-        return [HopAnswers(hops, answers, firewalls, (), patience) for hops in ways]
+        return [HopAnswers(hops, answers, firewalls, (), patience) for hops in suspects]
 
     async def _ask_along(self, routes: Sequence[Route], patience: float) -> Answers:
         """The answers at each hop of the routes; a pod that several of them share gets one knock."""

@@ -25,7 +25,7 @@ from core.support.times import local_time
 
 
 @dataclass(frozen=True, slots=True)
-class Target:
+class RestoreTarget:
     """A cluster, the snapshot to restore with its label, and the keys of the Secrets in it."""
 
     cluster: str
@@ -34,7 +34,7 @@ class Target:
     needs: RequiredKeys
 
 
-async def restore_targets(context: EnvironmentContext, source: RestoreSource) -> list[Target]:
+async def restore_targets(context: EnvironmentContext, source: RestoreSource) -> list[RestoreTarget]:
     """The clusters to restore, in an environment that was observed.
 
     Raises:
@@ -55,13 +55,13 @@ def _cluster(context: EnvironmentContext, snapshot: str) -> ClusterContext:
     return context.clusters[name]
 
 
-def _target(cluster: ClusterContext, source: RestoreSource, snapshot: str) -> Target:
+def _target(cluster: ClusterContext, source: RestoreSource, snapshot: str) -> RestoreTarget:
     with source.open(cluster.store, snapshot) as content:
         label = read_label(content)
         if not is_intact(content):
             raise Refusal("the snapshot is damaged or incomplete", where=snapshot, fix="use another copy of it")
         content.seek(0)
-        return Target(
+        return RestoreTarget(
             cluster.name, snapshot, label, required_keys(content, _available_keys(cluster, source, snapshot, label))
         )
 
@@ -77,7 +77,7 @@ def _available_keys(
     return backup_keys or ([] if taken_at(Path(snapshot)) < cluster_created_at(cluster.blueprint.pki) else home_keys)
 
 
-def _refuse_unfit(cluster: ClusterContext, target: Target) -> None:
+def _refuse_unfit(cluster: ClusterContext, target: RestoreTarget) -> None:
     if missing := ", ".join(target.needs.missing):
         message = f"its Secrets are encrypted with a key that this home does not have ({missing} of that time)"
         fix = "restore a newer snapshot, or a file of `gondolier backup`, which has its keys"
@@ -97,7 +97,7 @@ def _refuse_unfit(cluster: ClusterContext, target: Target) -> None:
         raise Refusal(message, where=target.snapshot, fix="upgrade the cluster first, or restore an older snapshot")
 
 
-async def restore_losses(cluster: ClusterContext, target: Target) -> list[Loss]:
+async def restore_losses(cluster: ClusterContext, target: RestoreTarget) -> list[Loss]:
     """What a cluster loses in a restore: its changes, and the claims that the snapshot does not have."""
     if not any(map(cluster.exists, cluster.blueprint.layout.nodes)):
         return []
@@ -114,14 +114,14 @@ async def restore_losses(cluster: ClusterContext, target: Target) -> list[Loss]:
     ]
 
 
-def _has_claim(target: Target, claim: Metadata) -> bool:
+def _has_claim(target: RestoreTarget, claim: Metadata) -> bool:
     if target.label is not None and target.label.claims is not None:
         return claim.uid in target.label.claims
     created = claim.creation_timestamp
     return created is not None and created.timestamp() < taken_at(Path(target.snapshot))
 
 
-def key_warnings(target: Target) -> list[str]:
+def key_warnings(target: RestoreTarget) -> list[str]:
     """Warnings about keys that a snapshot without a label may need."""
     return [
         f"the snapshot names {name}, which this home does not have: if it was taken during a rotation, some Secrets "
@@ -130,7 +130,7 @@ def key_warnings(target: Target) -> list[str]:
     ]
 
 
-async def describe_newer_objects(cluster: ClusterContext, target: Target) -> str:
+async def describe_newer_objects(cluster: ClusterContext, target: RestoreTarget) -> str:
     """How many objects of each kind were created after the snapshot, as a sentence."""
     try:
         kinds = await newer_objects(cluster, revision_of(Path(target.snapshot)))

@@ -16,7 +16,7 @@ from core.environment.backups.volume_index import Volume, contents_of, host_path
 from core.environment.backups.volumes.restore_request import copies_of, target_volumes
 from core.environment.context import EnvironmentContext
 from core.environment.host_context import HostContext
-from core.environment.restore.checks import Target
+from core.environment.restore.checks import RestoreTarget
 from core.environment.restricted_deployment import is_usable
 from core.machines.directory_trees import find_trees
 from core.machines.host_paths import REMOTE, inspect_paths
@@ -27,7 +27,7 @@ _DOCKER = "/var/lib/docker"
 
 
 async def empty_volume_losses(
-    context: EnvironmentContext, source: RestoreSource, targets: Sequence[Target]
+    context: EnvironmentContext, source: RestoreSource, targets: Sequence[RestoreTarget]
 ) -> list[Loss]:
     """A loss for each such volume of an observed environment. A machine that is only silent keeps its data."""
     by_cluster, listed = {target.cluster: target for target in targets}, _listed(source)
@@ -110,7 +110,7 @@ def _is_silent(context: EnvironmentContext, machine: str) -> bool:
 
 
 async def _empty_claims(
-    context: EnvironmentContext, cluster: ClusterContext, target: Target | None, listed: Sequence[Volume] | None
+    context: EnvironmentContext, cluster: ClusterContext, target: RestoreTarget | None, listed: Sequence[Volume] | None
 ) -> list[Volume]:
     if target is not None and listed is not None:
         return [each for each in listed if each.kind == "claim" and await _is_empty_claim(context, each)]

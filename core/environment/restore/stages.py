@@ -19,13 +19,13 @@ from core.environment.context import EnvironmentContext
 from core.environment.data_migration.guarding import guarded
 from core.environment.machine_ownership import adopt_encryption_keys, raise_import_count
 from core.environment.plan.graph import deployment_graph
-from core.environment.restore.checks import Target
+from core.environment.restore.checks import RestoreTarget
 from core.environment.restore.machines import give_up
 from core.support.errors import Trouble
 
 
 async def prepare_restores(
-    context: EnvironmentContext, source: RestoreSource, targets: Sequence[Target], report: Report
+    context: EnvironmentContext, source: RestoreSource, targets: Sequence[RestoreTarget], report: Report
 ) -> dict[str, Restore]:
     """Save the current state, and copy snapshots and their keys to the home; returns the restores by cluster.
 
@@ -42,7 +42,7 @@ async def prepare_restores(
     return restores
 
 
-def restore_stages(context: EnvironmentContext, source: RestoreSource, targets: Sequence[Target]) -> list[Stage]:
+def restore_stages(context: EnvironmentContext, source: RestoreSource, targets: Sequence[RestoreTarget]) -> list[Stage]:
     """Restore the snapshots, with their keys beside the current ones until the Secrets are re-encrypted."""
 
     async def start_restore(report: Report) -> Graph:

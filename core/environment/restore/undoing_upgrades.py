@@ -13,7 +13,7 @@ from core.cluster.context import ClusterContext
 from core.cluster.immutable_options import VERSION
 from core.cluster.spec.versions import INSTALLED, ROLLING_BACK
 from core.environment.context import EnvironmentContext
-from core.environment.restore.checks import Target
+from core.environment.restore.checks import RestoreTarget
 from core.model.document import dump
 from core.model.environment import Environment
 from core.model.schema.cluster import KubernetesCluster
@@ -21,7 +21,7 @@ from core.model.schema.versions import minor_of
 from core.support.errors import Refusal
 
 
-def former_versions(target: Target) -> Mapping[str, str]:
+def former_versions(target: RestoreTarget) -> Mapping[str, str]:
     """The versions that were installed when the snapshot was taken. Raises `Refusal` if they are unknown."""
     if target.label is None or not target.label.versions:
         message = "the snapshot does not say which versions were installed"
@@ -31,7 +31,7 @@ def former_versions(target: Target) -> Mapping[str, str]:
     return target.label.versions
 
 
-def version_changes(cluster: ClusterContext, target: Target) -> str:
+def version_changes(cluster: ClusterContext, target: RestoreTarget) -> str:
     """The components whose versions differ from the snapshot's, "" if none does or they are unknown."""
     current, in_snapshot = cluster.blueprint.versions, target.label.versions if target.label else {}
     return ", ".join(
@@ -41,7 +41,7 @@ def version_changes(cluster: ClusterContext, target: Target) -> str:
     )
 
 
-def former_document(declared: Environment, targets: Sequence[Target]) -> str:
+def former_document(declared: Environment, targets: Sequence[RestoreTarget]) -> str:
     """The deployed document with the snapshots' Kubernetes versions, as precise as its own."""
     versions = {target.cluster: former_versions(target)["kubernetes"] for target in targets}
 
@@ -56,10 +56,10 @@ def former_document(declared: Environment, targets: Sequence[Target]) -> str:
     return dump(declared.model_copy(update={"components": components}))
 
 
-def rolled_back(context: EnvironmentContext, targets: Sequence[Target]) -> EnvironmentContext:
+def rolled_back(context: EnvironmentContext, targets: Sequence[RestoreTarget]) -> EnvironmentContext:
     """A view of the environment with the snapshots' versions, to check and download them while the clusters run."""
 
-    def former(target: Target) -> ClusterContext:
+    def former(target: RestoreTarget) -> ClusterContext:
         cluster = context.clusters[target.cluster]
         versions = {**cluster.blueprint.versions, **former_versions(target)}
         return replace(cluster, blueprint=replace(cluster.blueprint, versions=versions))
@@ -69,7 +69,7 @@ def rolled_back(context: EnvironmentContext, targets: Sequence[Target]) -> Envir
     return view
 
 
-def record_former_versions(cluster: ClusterContext, target: Target) -> None:
+def record_former_versions(cluster: ClusterContext, target: RestoreTarget) -> None:
     """Make the snapshot's versions those that every later run brings to the machines."""
     versions = former_versions(target)
     for key, value in {INSTALLED: versions, VERSION: minor_of(versions["kubernetes"]), ROLLING_BACK: True}.items():

@@ -49,7 +49,7 @@ class Router:
     def __init__(self, places: Places, client: Client) -> None:
         self._places, self._client = places, client
 
-    def join(self, part: str, protocol: Callable[..., T], local: T, remote: object) -> T:
+    def join(self, part: str, protocol: Callable[..., T], local: object, remote: object) -> T:
         """A backend's part with every method routed. One that `remote` lacks must be in the table of calls."""
         kinds: dict[str, Any] = dict.fromkeys(("AsyncIterator", "AsyncGenerator"), self.stream)
         kinds["AbstractAsyncContextManager"], routed = self.context, SimpleNamespace()

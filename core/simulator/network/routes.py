@@ -17,7 +17,7 @@ from core.simulator.kubernetes.objects import Objects
 from core.simulator.kubernetes.unstructured import Object
 from core.simulator.network.cluster_dns import ClusterDns, dns_handler
 from core.simulator.network.ingress import HTTP, HTTPS, IngressController
-from core.simulator.network.rows import NodeRow, ServiceRow, Slice
+from core.simulator.network.rows import RoutedNode, ServiceRow, Slice
 from core.simulator.ports import Handler
 
 if TYPE_CHECKING:
@@ -45,7 +45,7 @@ def objects_of_cluster(machine: Machine) -> Objects | None:
     # A restore leaves the previous etcd behind, with the same nodes but without a running member.
     for etcd_cluster in sorted(machine.world.etcd_clusters.values(), key=lambda candidate: not candidate.is_running()):
         raw = etcd_cluster.objects.raw("nodes", "", machine.name)
-        node = msgspec.json.decode(raw, type=NodeRow) if raw else NodeRow()
+        node = msgspec.json.decode(raw, type=RoutedNode) if raw else RoutedNode()
         if any(address.address == machine.address for address in node.status.addresses):
             return etcd_cluster.objects
     return None

@@ -66,13 +66,13 @@ class NodeAddress(msgspec.Struct):
     address: str
 
 
-class NodeStatusRow(msgspec.Struct):
+class RoutedNodeStatus(msgspec.Struct):
     """A node's addresses."""
 
     addresses: list[NodeAddress] = []
 
 
-class NodeRow(msgspec.Struct):
+class RoutedNode(msgspec.Struct):
     """A node."""
 
-    status: NodeStatusRow = msgspec.field(default_factory=NodeStatusRow)
+    status: RoutedNodeStatus = msgspec.field(default_factory=RoutedNodeStatus)

@@ -15,6 +15,7 @@ import pytest
 from core.cluster.daemons.gateway import STATUS, addresses_object, gateway_rbac, gateway_state
 from core.cluster.spec.certificates import GATEWAYS
 from core.cluster.spec.pki import Leaf
+from core.machines.agent import agent_state
 from core.simulator.etcd.cluster import EtcdCluster
 from core.simulator.etcd.member import Member
 from core.simulator.kubernetes.objects import Objects
@@ -99,7 +100,7 @@ def _prepare(machine: Machine, served: Served) -> None:
         key=pair.key,
         open_ports=[f"{port}/TCP" for port in (22, 80, PORT, OTHER)],
     )
-    for file in state.files:
+    for file in (*agent_state().files, *state.files):
         machine.files.write(file.path, file.content, file.mode)
     machine.files.write("/usr/bin/python3", "simulated python3", 0o755)
 

@@ -10,7 +10,7 @@ import pytest
 from aiohttp import web
 from click.testing import CliRunner
 
-from tui.terminal.serving import HOST, _free_port, address, create_app, serve
+from tui.terminal.serving import HOST, _free_port, address, create_app, web_
 
 TOKEN = "t" * 43
 
@@ -59,7 +59,7 @@ async def test_other_sites_are_refused_even_with_the_token(port: int, headers: d
 
 def test_a_port_in_use_is_reported() -> None:
     with socket.create_server((HOST, 0)) as listener:
-        ended = CliRunner().invoke(serve, ["--port", str(listener.getsockname()[1])])
+        ended = CliRunner().invoke(web_, ["--port", str(listener.getsockname()[1])])
     assert ended.exit_code == 1
     assert ended.output.endswith("cannot be used: Address already in use – choose another one with --port\n")
-    assert CliRunner().invoke(serve, ["--port", "99999"]).exit_code == 2
+    assert CliRunner().invoke(web_, ["--port", "99999"]).exit_code == 2

@@ -32,7 +32,7 @@ LOGIN = {"username": "ada", "password": {"env": "PASSWORD"}}
 
 
 def texts(state: DesiredState) -> dict[str, str]:
-    return {file.path: file.content.decode() for file in state.files}
+    return {file.path: file.content.decode(errors="replace") for file in state.files}
 
 
 def files(quirks: Quirks | None = None, **fields: object) -> dict[str, str]:

@@ -9,6 +9,7 @@ import pytest
 from core.cluster.daemons.system import system_state
 from core.cluster.networks import NETWORKS
 from core.cluster.spec.blueprint import Quirks
+from core.machines.agent import agent_state
 from core.machines.difference import pending_sysctls
 from core.machines.observed import Facts, SysctlFact
 from core.machines.state import DesiredState
@@ -41,9 +42,9 @@ def test_a_machine_can_verify_registries_unless_a_bundle_replaces_them() -> None
 
 
 def test_containerd_is_killed_after_all_pods_if_possible() -> None:
-    (file,) = system_state(blueprint(), control_plane()).files
+    (file,) = set(system_state(blueprint(), control_plane()).files) - set(agent_state().files)
     assert b"OOMScoreAdjust=-999" in file.content
-    assert system_state(blueprint(Quirks(restrict_oom_score_adj=True)), control_plane()).files == ()
+    assert system_state(blueprint(Quirks(restrict_oom_score_adj=True)), control_plane()).files == agent_state().files
 
 
 @pytest.mark.parametrize(

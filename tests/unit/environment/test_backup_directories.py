@@ -71,8 +71,8 @@ def test_backups_are_listed_without_a_passphrase(shelf: Path, monkeypatch: pytes
     invocation = run("backups", str(shelf), str(former), "--json")
     assert invocation.exit_code == 0, invocation.output
     assert [(row["file"], row["format"], row["clusters"], row["volumes"]) for row in json.loads(invocation.stdout)] == [
-        (str(newer), 2, ["alpha"], 1),
-        (str(older), 2, ["alpha"], 1),
+        (str(newer), 3, ["alpha"], 1),
+        (str(older), 3, ["alpha"], 1),
         (str(former), 1, None, None),
     ]
     assert run("backups", str(newer)).stdout.split()[-4:] == ["alpha", "1", "unverified", "?"]

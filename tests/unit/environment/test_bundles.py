@@ -12,7 +12,7 @@ from core.cluster.encryption.snapshot_label import SnapshotLabel
 from core.environment.bundles.downloads import adopt_bundled_busybox, refuse_unfit_bundle, required_downloads
 from core.environment.bundles.writing import image_sources
 from core.environment.context import EnvironmentContext
-from core.environment.restore.checks import Target
+from core.environment.restore.checks import RestoreTarget
 from core.environment.restore.undoing_upgrades import rolled_back
 from core.machines.artifacts import version_table
 from core.machines.bundle.archive import Index, image_member, program_member, write_bundle
@@ -88,7 +88,9 @@ async def test_a_bundle_that_lacks_something_is_refused(store: Store, tmp_path: 
 def test_a_roll_back_needs_the_former_programs_and_not_the_present_ones(store: Store) -> None:
     context, former = opened(store, HEAD + CLUSTER), version_table().versions("1.35")
     present = required_downloads(context, ()).artifacts
-    target = Target("a", "a.db.gz", SnapshotLabel("lab", "a.db.gz", {}, versions=dict(former)), RequiredKeys((), ()))
+    target = RestoreTarget(
+        "a", "a.db.gz", SnapshotLabel("lab", "a.db.gz", {}, versions=dict(former)), RequiredKeys((), ())
+    )
     assert required_downloads(rolled_back(context, [target]), ()) == required_downloads(
         opened(store, HEAD + CLUSTER.replace("36", "35")), ()
     )

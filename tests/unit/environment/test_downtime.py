@@ -25,16 +25,16 @@ GOOD, BAD = Reply(True), Reply(False, "connection refused")
 
 
 def tallied(outcomes: str, *targets: Target) -> Tally:
-    """One request a second, on the ways in turn; "x" is one that fails."""
+    """One request a second, to the targets in turn; "x" is one that fails."""
     tally = Tally(targets[0])
     tally.targets = list(targets)
     for second, outcome in enumerate(outcomes):
-        tally.add(tally.next_way(), second, BAD if outcome == "x" else GOOD, "kube-2 drained")
+        tally.add(tally.next_target(), second, BAD if outcome == "x" else GOOD, "kube-2 drained")
     return tally
 
 
 @pytest.mark.parametrize(
-    ("outcomes", "ways", "text"),
+    ("outcomes", "targets", "text"),
     [
         ("....", [ONE], "db: 0 of 4 requests failed"),
         (".xxx..xx.", [ONE], "db: away 5 s, while kube-2 drained (5 of 9 requests failed)"),
@@ -44,7 +44,7 @@ def tallied(outcomes: str, *targets: Target) -> Tally:
     ],
 )
 def test_a_port_is_away_while_every_gateway_fails(outcomes: str, targets: list[Target], text: str) -> None:
-    assert tallied(outcomes, *targets).cost("db").text == text
+    assert tallied(outcomes, *targets).downtime("db").text == text
 
 
 async def test_a_slow_port_is_asked_less_often_than_the_others() -> None:
@@ -79,13 +79,13 @@ def test_a_gateway_that_leaves_counts_only_until_another_serves() -> None:
     tally.targets.append(TWO)
     tally.keep([TWO])
     tally.add(ONE, 2, BAD)
-    assert (tally.targets, tally.cost("db").failed) == ([TWO], 1)
+    assert (tally.targets, tally.downtime("db").failed) == ([TWO], 1)
 
 
 def test_an_application_that_was_frozen_shows_its_slowest_answer() -> None:
     tally = Tally(ONE)
     tally.add(ONE, 0, Reply(True, seconds=3.14))
-    assert tally.cost("db").text == "db: 0 of 1 request failed; the slowest took 3.1 s"
+    assert tally.downtime("db").text == "db: 0 of 1 request failed; the slowest took 3.1 s"
 
 
 def test_many_ports_without_harm_are_one_line_after_the_others() -> None:

@@ -27,9 +27,10 @@ from core.agent.common.probe import (
     ask,
     read_answer,
 )
-from core.environment.http_checks import from_machines as asking
+from core.agent.main import command_for
 from core.environment.http_checks.certificates import expiry
 from core.environment.http_checks.route import Route
+from core.machines.agent import zipapp
 
 HOST = "shop.example.test"
 
@@ -160,11 +161,16 @@ def test_a_certificate_matters_only_where_it_is_verified(tmp_path: Path, monkeyp
         assert get(port, host="other.example.test", tls=True, verify=True).error.startswith(UNTRUSTED)
 
 
-def test_the_command_for_machines_needs_only_python() -> None:
+def test_the_command_for_machines_needs_only_python(tmp_path: Path) -> None:
+    (tmp_path / "agent.pyz").write_bytes(zipapp())
     with answering(b"HTTP/1.1 204 No Content\r\n\r\n") as (port, _):
         requests = json.dumps([Request("127.0.0.1", port, "/", timeout=30)])
         done = subprocess.run(
-            ["sh", "-c", asking._command()], input=requests, capture_output=True, text=True, check=True
+            ["sh", "-c", f"{command_for(str(tmp_path / 'agent.pyz'))} probe"],
+            input=requests,
+            capture_output=True,
+            text=True,
+            check=True,
         )
     assert [Answer(*fields).status for fields in json.loads(done.stdout)] == [204]
 

@@ -90,11 +90,11 @@ async def test_jump_hosts_need_no_shell(new_sshd: SshdMaker, dot_ssh: Path) -> N
         logins = Logins(interview, stack)
         (contact,) = (await reach(interview, logins, with_labels(named_machines(interview)))).values()
         assert (await logins.open(contact)).fields["jump"] == "jump-2"
-    doors = [
+    jump_hosts = [
         (jump_host.fields["port"], jump_host.fields["key_file"], jump_host.fields.get("jump"))
-        for jump_host in logins.doors.values()
+        for jump_host in logins.jump_hosts.values()
     ]
-    assert doors == [(outer.port, f"~/.ssh/{key.name}", None), (inner.port, f"~/.ssh/{key.name}", "jump-1")]
+    assert jump_hosts == [(outer.port, f"~/.ssh/{key.name}", None), (inner.port, f"~/.ssh/{key.name}", "jump-1")]
     assert len(user.asked) == 3
 
 

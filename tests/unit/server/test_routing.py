@@ -28,16 +28,16 @@ async def test_a_call_goes_to_where_its_environment_is(backend: TeamBackend, mon
     async def list_runs(runs: ServerRuns, environment: str) -> list[str]:
         return [f"a run of {environment}"]
 
-    monkeypatch.setattr(ServerRuns, "list", list_runs)
+    monkeypatch.setattr(ServerRuns, "list", list_runs, raising=False)
     assert await backend.runs.list("lab") == []
     assert list(map(str, await backend.runs.list("shop"))) == ["a run of shop"]
 
 
-async def test_a_method_that_the_server_s_part_lacks_is_an_error(
+async def test_a_method_that_neither_the_server_s_part_nor_the_table_has_is_an_error(
     backend: TeamBackend, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.delattr(ServerRuns, "abandon")
-    with pytest.raises(AttributeError, match="'ServerRuns' object has no attribute 'abandon'"):
+    with pytest.raises(KeyError, match=r"runs\.abandon"):
         await backend.runs.abandon("shop")
 
 

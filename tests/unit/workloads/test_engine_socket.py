@@ -11,6 +11,8 @@ from pathlib import Path
 
 import pytest
 
+from core.agent.main import command_for
+from core.machines import agent
 from core.machines.ssh.connection import Connection
 from core.support.errors import Unreachable
 from core.workloads.docker import engine_socket
@@ -79,9 +81,9 @@ async def test_only_our_own_connection_can_use_the_socket(new_sshd: SshdMaker, s
 async def test_a_machine_without_python_is_unreachable_for_now(
     new_sshd: SshdMaker, socket: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(engine_socket, "_RELAY", "raise SystemExit(127)")
+    monkeypatch.setattr(agent, "PACKAGE", "python-absent")
     connection = Connection(new_sshd(TemporaryUser()).access())
-    with pytest.raises(Unreachable, match=r"cannot forward the Docker engine's socket: .* status 127"):
+    with pytest.raises(Unreachable, match=r"cannot forward the Docker engine's socket: it lacks the package"):
         await request_engine(connection)
     await connection.close()
 
@@ -89,8 +91,8 @@ async def test_a_machine_without_python_is_unreachable_for_now(
 async def test_pythons_warnings_are_not_mistaken_for_the_socket(
     new_sshd: SshdMaker, socket: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    warning_code = "print('Error processing line 1 of /usr/lib/python3/dist-packages/old.pth:', file=sys.stderr)"
-    monkeypatch.setattr(engine_socket, "_RELAY", engine_socket._RELAY.replace("\n_CHUNK", f"\n{warning_code}\n_CHUNK"))
+    warning = "echo 'Error processing line 1 of /usr/lib/python3/dist-packages/old.pth:' >&2"
+    monkeypatch.setattr(agent, "command_for", lambda path: f"{warning}; {command_for(path)}")
     connection = Connection(new_sshd(TemporaryUser()).access())
     assert await request_engine(connection) == "1.41"
     await connection.close()
