@@ -14,7 +14,7 @@ from tests.kubernetes.ledger import Ledger
 class Backup:
     """A backup with volumes, and the rows that were acknowledged before it began."""
 
-    file: Path
+    file: Path | str
     rows: frozenset[int]
 
 
@@ -30,7 +30,7 @@ def restore(lab: Lab, ledger: Ledger, backup: Backup, passphrase: Path) -> str:
     latest = ledger.acknowledged[-1]
     report = accepting(lab.run, "restore", str(backup.file), "--yes", "--passphrase-file", str(passphrase))
     missing = ledger.missing()
-    print(f"{len(backup.rows)} rows are in {backup.file.name}; {len(missing)} later ones are lost")
+    print(f"{len(backup.rows)} rows are in {Path(backup.file).name}; {len(missing)} later ones are lost")
     assert latest in missing
     assert not missing & backup.rows
     for number in missing:

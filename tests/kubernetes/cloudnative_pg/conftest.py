@@ -29,7 +29,9 @@ def pytest_runtest_makereport(
 @pytest.fixture(scope="module")
 def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
     with lab_running(Lab, tmp_path_factory.mktemp("home"), IMAGES) as lab:
-        yield Site(lab)
+        yield (site := Site(lab))
+        # A restore may have moved it to another home.
+        site.lab.run("destroy", NAME, "--yes", code=None)
 
 
 @pytest.fixture(scope="module")

@@ -44,12 +44,14 @@ class Site:
     lab: Lab
     cluster: Object = field(default_factory=dict)
     others: list[Object] = field(default_factory=list)
+    backups: Object | None = None
 
     def apply(self, *components: Object) -> None:
         """By default with the operator's manifest, and one with the databases."""
         sizes = {"workers": {"count": 3, "max": 5}, "gateways": {"count": 0, "open_ports": [{"port": PORT}]}}
         fields = sizes | {"network": "flannel", "wireguard": True, "addons": {"metrics": False}} | self.cluster
         declared = json.loads(document(self.lab.registry, **fields)) | {"environment": NAME, "firewall": {}}
+        declared |= {"backups": self.backups} if self.backups else {}
         declared["provider"]["subnet"] = SUBNET
         manifest = {"kind": "KubernetesManifest", "cluster": "alpha"}
         declared["components"][1:] = components or [

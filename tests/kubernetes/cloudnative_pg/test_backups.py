@@ -7,9 +7,10 @@ from pathlib import Path
 import pytest
 
 from tests.kubernetes.cloudnative_pg.site import NAME, Site
-from tests.kubernetes.lab import Lab
+from tests.kubernetes.lab import Lab, Wire
 from tests.kubernetes.ledger import Ledger
 from tests.kubernetes.ledger_backups import Backup, restore
+from tests.object_store import BUCKET, backups_field, store_running
 
 pytestmark = pytest.mark.long
 
@@ -40,17 +41,36 @@ def test_a_backup_causes_no_failover(site: Site, ledger: Ledger) -> None:
     assert roles(site) == before
 
 
-def test_every_instance_comes_back_on_new_machines_in_another_home(site: Site, ledger: Ledger, tmp_path: Path) -> None:
-    backup, former = back_up(site, ledger, "last"), site.lab
-    former.run("destroy", NAME, "--yes")
-    site.lab = Lab(tmp_path, former.registry)
+def restore_elsewhere(site: Site, ledger: Ledger, backup: Backup, home: Path) -> None:
+    passphrase = site.lab.home / "passphrase"
+    site.lab.run("destroy", NAME, "--yes")
+    site.lab = Lab(home, site.lab.registry)
     site.lab.configure()
-    try:
-        print(restore(site.lab, ledger, backup, former.home / "passphrase"))
-        # A replica that was saved later than its primary would not get the rows that are written from now on.
-        site.check(ledger)
-    except AssertionError:
-        print(site.evidence())
-        raise
-    finally:
-        site.lab.run("destroy", NAME, "--yes", code=None)
+    print(restore(site.lab, ledger, backup, passphrase))
+    # A replica that was saved later than its primary would not get the rows that are written from now on.
+    site.check(ledger)
+
+
+def test_every_instance_comes_back_on_new_machines_in_another_home(site: Site, ledger: Ledger, tmp_path: Path) -> None:
+    restore_elsewhere(site, ledger, back_up(site, ledger, "last"), tmp_path)
+
+
+def test_every_instance_comes_back_from_a_backup_that_the_machines_wrote(site, ledger, store, tmp_path):
+    folder, before = f"s3://{BUCKET}/{NAME}", roles(site)
+    site.backups = backups_field(store, folder, site.lab.home, "open sesame")
+    site.apply()
+    site.run("deploy", NAME)
+    rows = frozenset(ledger.acknowledged)
+    site.run("backup", NAME)
+    ledger.wait_for_writes()
+    assert roles(site) == before
+    restore_elsewhere(site, ledger, Backup(folder, rows), tmp_path)
+
+
+@pytest.fixture
+def store(site, tmp_path_factory, monkeypatch):
+    wire = Wire()
+    with store_running(tmp_path_factory.mktemp("store"), wire.registry_address, wire.namespace) as store:
+        for name, value in store.variables.items():
+            monkeypatch.setenv(name, value)
+        yield store
