@@ -3,25 +3,28 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import pytest
 
+from core.agent.main import PATH
 from tests.kubernetes.applications import catalogued, pod
-from tests.kubernetes.lab import Lab, document, public_url
+from tests.kubernetes.lab import Lab, Wire, document, public_url
 from tests.kubernetes.ledger import Ledger
 from tests.kubernetes.ledger_backups import back_up, check, kubectl, restore
 from tests.kubernetes.probes import eventually
 from tests.kubernetes.steady_requests import Requests
 from tests.last_release import unpack_last_release
-from tests.mirror import store
+from tests.mirror import ntfy, store
+from tests.object_store import BUCKET, backups_field, store_running
+from tests.peers.programs import running
 
 pytestmark = pytest.mark.long
 
-SHOP = "shop.example.test"
+SHOP, WIRE = "shop.example.test", Wire()
+NTFY = f"{WIRE.registry_address}:8090"
 
 
 @pytest.fixture
@@ -32,16 +35,32 @@ def former(lab: Lab, tmp_path: Path) -> Lab:
 
 
 @pytest.fixture
-def years(lab: Lab, former: Lab) -> Iterator[Lab]:
-    """The sample cluster with a host name, a database and a Secret, and a Docker host with a site and a database."""
-    declared = json.loads(document(lab.registry)) | {"environment": "years"}
+def backups(lab, tmp_path, monkeypatch):
+    with store_running(tmp_path / "store", WIRE.registry_address, WIRE.namespace) as bucket:
+        for name, value in bucket.variables.items():
+            monkeypatch.setenv(name, value)
+        yield backups_field(bucket, f"s3://{BUCKET}/years", lab.home, "open sesame")
+
+
+@pytest.fixture
+def alerts(tmp_path):
+    serve = ["ip", "netns", "exec", WIRE.namespace, ntfy.ensure(), "serve", f"--listen-http={NTFY}"]
+    (hook := tmp_path / "hook").write_text(f"http://{NTFY}/years")
+    with running(serve, tmp_path / "ntfy.log"):
+        yield {"webhook": {"file": str(hook)}, "format": "ntfy"}
+
+
+@pytest.fixture
+def years(lab, former, backups, alerts):
+    """The sample cluster and a Docker host, each with a site, a database, and every service for machines."""
+    declared = json.loads(document(lab.registry, alerts=alerts)) | {"environment": "years", "backups": backups}
     (site,) = declared["components"][1]["applications"]
     box: dict[str, Any] = {"kind": "DockerStandaloneHost", "name": "box", "registry": {"mirror": lab.registry}}
-    box["applications"] = [site, catalogued("postgresql", "postgresql")]
+    job = {"name": "sweep", "command": ["true"], "schedule": "0 3 1 1 *"}
+    box |= {"alerts": alerts, "applications": [site | {"jobs": [job]}, catalogued("postgresql", "postgresql")]}
     web = pod("web", site | {"ports": [{"port": 80, "scope": "public", "host": SHOP}]}, replicas=2)
     declared["components"][1:] = [web, pod("sql", catalogued("postgresql", "postgresql")), box]
     (file := lab.home / "years.yaml").write_text(json.dumps(declared))
-    (lab.home / "passphrase").write_text("open sesame")
     former.run("apply", str(file))
     former.run("deploy", "years")
     kubectl(former, "create", "secret", "generic", "till", "--from-literal=code=4711")
@@ -64,6 +83,13 @@ def containers(lab: Lab) -> list[str]:
     """Those of the Docker host; a restart changes its entry."""
     starts = "docker inspect --format '{{.Name}}@{{.State.StartedAt}}' $(docker ps --quiet)"
     return sorted(lab.ssh("years", endpoint(lab, "box", "site")["address"], starts).split())
+
+
+def python_programs(lab: Lab) -> set[str]:
+    """Those of all machines."""
+    nodes = [node for name in ("alpha", "box") for node in lab.component("years", name)["nodes"]]
+    command = "find /usr/local /etc/gondolier -name '*.py' -o -name '*.pyz'; grep -rlsI '^#!.*python' /usr/local; true"
+    return {path for node in nodes for path in lab.ssh("years", node["address"], command).split()}
 
 
 def runtimes(lab: Lab) -> set[str]:
@@ -89,7 +115,7 @@ def take_over(lab: Lab, clients: list[Requests]) -> None:
 
 
 def test_no_request_fails_and_no_row_is_lost(years: Lab, former: Lab) -> None:
-    gateway, running = endpoint(former, "sql", "postgresql")["address"], containers(former)
+    gateway, before = endpoint(former, "sql", "postgresql")["address"], containers(former)
     clients = [Requests(f"http://{gateway}/", SHOP), Requests(public_url([endpoint(former, "box", "site")]))]
     with ledger_of(former, "sql") as in_pod, ledger_of(former, "box") as on_host:
         on_host.wait_for_writes()
@@ -101,7 +127,9 @@ def test_no_request_fails_and_no_row_is_lost(years: Lab, former: Lab) -> None:
         for ledger in (in_pod, on_host):
             print(f"{len(ledger.acknowledged)} of {ledger.acknowledged[-1] + 1} rows were acknowledged")
         assert [(bool(client.answered), client.failures) for client in clients] == [(True, [])] * 2
-        assert (containers(years), len(running)) == (running, 2)
+        assert (containers(years), len(before)) == (before, 2)
+        assert python_programs(years) == {PATH}
+        years.run("backup", "years")
         assert runtimes(years) == {f"containerd://{store.versions()['containerd']}"}
         assert [len(nodes_of(years, name)) for name in ("kube-dns", "gondolier-ingress")] == [2, 2]
         (ingress,) = years.json("status", "years")["components"][0]["applications"]
