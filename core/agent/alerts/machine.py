@@ -47,7 +47,7 @@ class AlertingMachine:
                 disks[device] = replace(disk, paths=(*disks[device].paths, path)) if device in disks else disk
         return list(disks.values())
 
-    def visit(self, requests: Sequence[Request]) -> list[Answer]:
+    def probe(self, requests: Sequence[Request]) -> list[Answer]:
         return ask(requests)
 
     def is_alive(self, address: str) -> bool:

@@ -43,7 +43,7 @@ class Targets:
     """What is checked. A deployment writes it last, and it is read anew for each look.
 
     `applications` are the names of pods or containers, and `releases` are "NAMESPACE/NAME". `ports` has, for the title
-    of each published port, its visit by gateway. The disks are those of `paths`; `kubelets` has each node's thresholds.
+    of each published port, its check by gateway. The disks are those of `paths`; `kubelets` has each node's thresholds.
     `savers` are the machines that write scheduled backups. With `dns`, the cluster has Gondolier's DNS.
     """
 

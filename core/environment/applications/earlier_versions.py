@@ -152,10 +152,10 @@ class _History:
     def _target(self, version: Version) -> Target:
         copy, current = self.record.kept_copy, self.record.current
         jobs = self._version_jobs() if current and not same_images(current.images, version.images) else ()
-        if not (self.with_data and copy and current and copy.is_of(version.images)):
+        if not (self.with_data and copy and current and copy.written_by(version.images)):
             return Target(version, False, jobs)
         is_offered = version == current and copy.offered_with == current.number
-        return Target(version, is_offered or not copy.is_of(current.images), jobs)
+        return Target(version, is_offered or not copy.written_by(current.images), jobs)
 
     def _version_jobs(self) -> tuple[str, ...]:
         applications = applications_of(self.deployed, self.record.unit)
@@ -196,7 +196,7 @@ def deployed_versions(store: Store, environment: str, host: ApplicationHost) -> 
 
 def _described(record: VersionRecord) -> Iterator[DeployedVersion]:
     versions, copy = record.versions, record.kept_copy
-    earlier = (each for each in reversed(versions) if copy and copy.is_of(each.images) and each.since < copy.time)
+    earlier = (each for each in reversed(versions) if copy and copy.written_by(each.images) and each.since < copy.time)
     copied = next(earlier, None)
     for each in versions:
         time = copy.time if copy and each is copied else None

@@ -46,7 +46,7 @@ class Finding:
 
 
 @dataclass(frozen=True, slots=True)
-class _Visit:
+class _Result:
     """The outcome of a route at one entrance; `served` is None if its requests could not be sent."""
 
     machine: str
@@ -71,27 +71,27 @@ def _site(route: Route) -> str:
 async def _check_site(context: EnvironmentContext, routes: Sequence[Route], pace: RateLimit) -> list[Finding]:
     objects = await _objects(context, routes)
     gaps = {route: gap for route in routes if objects and (gap := objects.gap(route))}
-    visited = [each for each in routes if each.port and each not in gaps and not (objects and objects.is_foreign(each))]
+    checked = [each for each in routes if each.port and each not in gaps and not (objects and objects.is_foreign(each))]
     reachable = [entrance for entrance in entrances(context, routes[0]) if entrance.machine in context.facts]
     by_entrance = await asyncio.gather(
-        *(_visit(context, entrance, visited, objects or Objects(), pace) for entrance in reachable)
+        *(_check_from(context, entrance, checked, objects or Objects(), pace) for entrance in reachable)
     )
-    visits = {route: [of_entrance[route] for of_entrance in by_entrance] for route in visited}
+    results = {route: [of_entrance[route] for of_entrance in by_entrance] for route in checked}
     return [
-        Finding(route, "down", gaps[route], gap=True) if route in gaps else _finding(route, visits.get(route, ()))
+        Finding(route, "down", gaps[route], gap=True) if route in gaps else _finding(route, results.get(route, ()))
         for route in routes
     ]
 
 
-def _finding(route: Route, visits: Sequence[_Visit]) -> Finding:
-    through = tuple(visit.machine for visit in visits if visit.served)
-    pages = (answer for visit in visits for answer in visit.answers if answer.status and route.accepts(answer))
+def _finding(route: Route, results: Sequence[_Result]) -> Finding:
+    through = tuple(result.machine for result in results if result.served)
+    pages = (answer for result in results for answer in result.answers if answer.status and route.accepts(answer))
     seconds = max((answer.seconds for answer in pages), default=None)
-    if faults := [visit.fault for visit in visits if visit.fault and visit.served is not None]:
+    if faults := [result.fault for result in results if result.fault and result.served is not None]:
         return Finding(route, "degraded" if through else "down", faults[0], through, seconds=seconds)
     if through:
         return Finding(route, "well", through=through, seconds=seconds)
-    return Finding(route, "unknown", visits[0].fault if visits else "")
+    return Finding(route, "unknown", results[0].fault if results else "")
 
 
 async def _objects(context: EnvironmentContext, routes: Sequence[Route]) -> Objects | None:
@@ -103,21 +103,21 @@ async def _objects(context: EnvironmentContext, routes: Sequence[Route]) -> Obje
     return None
 
 
-async def _visit(
+async def _check_from(
     context: EnvironmentContext, entrance: Entrance, routes: Sequence[Route], objects: Objects, pace: RateLimit
-) -> dict[Route, _Visit]:
+) -> dict[Route, _Result]:
     if not routes:
         return {}
     try:
-        visitor = _Visitor(context, entrance, objects, await context.connections.get(entrance.machine), pace)
-        return await visitor.visit(routes)
+        checker = _Checker(context, entrance, objects, await context.connections.get(entrance.machine), pace)
+        return await checker.check(routes)
     except (Trouble, OSError) as trouble:
-        return dict.fromkeys(routes, _Visit(entrance.machine, None, f"no request can be sent: {trouble}"))
+        return dict.fromkeys(routes, _Result(entrance.machine, None, f"no request can be sent: {trouble}"))
 
 
 @dataclass(frozen=True, slots=True)
-class _Visitor:
-    """Visits routes from one entrance."""
+class _Checker:
+    """Checks routes from one entrance."""
 
     context: EnvironmentContext
     entrance: Entrance
@@ -125,24 +125,26 @@ class _Visitor:
     connection: Connection
     pace: RateLimit
 
-    async def visit(self, routes: Sequence[Route]) -> dict[Route, _Visit]:
+    async def check(self, routes: Sequence[Route]) -> dict[Route, _Result]:
         """A route with a pod on a silent machine gets its trial at once, so that nobody waits for that twice."""
-        risky = [route for route in routes if self._silent.intersection(self._way(route).machines)][:_MAX_TRIALS]
+        risky = [route for route in routes if self._silent.intersection(self._hops(route).machines)][:_MAX_TRIALS]
         servers, (answers, expired), early = await asyncio.gather(
             servers_of(self.connection, routes[0]),
             self._ask_once([route for route in routes if route not in risky]),
             self._ask_along(risky, TIMEOUT),
         )
-        outcomes = {self._way(route, servers): answer for route, answer in answers.items()}
-        trials = [HopAnswers(self._way(route, servers), early, {}, self._silent) for route in risky]
+        outcomes = {self._hops(route, servers): answer for route, answer in answers.items()}
+        trials = [HopAnswers(self._hops(route, servers), early, {}, self._silent) for route in risky]
         trials += await self._try(outcomes, TIMEOUT if self._silent else PATIENCE)
-        visits = {hops.route: _at_first_sight(hops, answer) for hops, answer in outcomes.items()}
+        results = {hops.route: _from_one_answer(hops, answer) for hops, answer in outcomes.items()}
         for trial in trials:
-            visits[trial.hops.route] = _Visit(self.entrance.machine, trial.is_served, trial.fault(), trial.visits())
-        return visits | {
-            route: _Visit(self.entrance.machine, not route.tls, fault)
+            results[trial.hops.route] = _Result(
+                self.entrance.machine, trial.is_served, trial.fault(), trial.entrance_answers()
+            )
+        return results | {
+            route: _Result(self.entrance.machine, not route.tls, fault)
             for route, fault in expired.items()
-            if fault and visits[route].served
+            if fault and results[route].served
         }
 
     @property
@@ -152,12 +154,12 @@ class _Visitor:
     async def _ask_once(self, routes: Sequence[Route]) -> tuple[dict[Route, Answer], dict[Route, str]]:
         """The answer at the entrance for each route, and for each host name whether its certificate has expired."""
         hosted = {route: handshake(route, self.entrance) for route in routes if route.host}
-        visits = {route: route.request(self.entrance.address) for route in routes}
-        routes_of = {request: route for route, request in (*visits.items(), *hosted.items())}
+        requests = {route: route.request(self.entrance.address) for route in routes}
+        routes_of = {request: route for route, request in (*requests.items(), *hosted.items())}
         answers = dict(zip(routes_of, await self._send([*routes_of.items()]), strict=True))
         now = datetime.now(UTC)
         expired = {route: expiry(route, answers[request], now) for route, request in hosted.items()}
-        return {route: answers[request] for route, request in visits.items()}, expired
+        return {route: answers[request] for route, request in requests.items()}, expired
 
     async def _try(self, outcomes: dict[Hops, Answer], patience: float) -> list[HopAnswers]:
         doubtful = [hops for hops, answer in outcomes.items() if not hops.is_sound(answer)]
@@ -172,7 +174,7 @@ class _Visitor:
         requests: list[tuple[Request, Route]] = []
         for route in routes:
             known = {request for request, _ in requests}
-            requests += [(each, route) for each in self._way(route).requests(patience) if each not in known]
+            requests += [(each, route) for each in self._hops(route).requests(patience) if each not in known]
         answers: dict[Request, list[Answer]] = {}
         for (request, _), answer in zip(requests, await self._send(requests), strict=True):
             answers.setdefault(request, []).append(answer)
@@ -186,18 +188,18 @@ class _Visitor:
         ]
         return await self.pace.ask(partial(ask_from, self.connection), asks)
 
-    def _way(self, route: Route, servers: Servers | None = None) -> Hops:
+    def _hops(self, route: Route, servers: Servers | None = None) -> Hops:
         if route.container:
             return Hops(route, self.entrance, (Backend(*route.container, self.entrance.machine),))
         controllers = self.objects.controllers(route) if route.ingress else ()
         return Hops(route, self.entrance, self.objects.backends(route), controllers, servers)
 
 
-def _at_first_sight(hops: Hops, answer: Answer) -> _Visit:
+def _from_one_answer(hops: Hops, answer: Answer) -> _Result:
     name = hops.entrance.machine
     if hops.route.accepts(answer) and (hops.route.is_http or hops.route.container or any(hops.targets.values())):
-        return _Visit(name, True, answers=(answer,))
-    return _Visit(name, False, f"a request through {name} fails ({'no pod' if answer.served else answer.text})")
+        return _Result(name, True, answers=(answer,))
+    return _Result(name, False, f"a request through {name} fails ({'no pod' if answer.served else answer.text})")
 
 
 async def servers_of(connection: Connection, route: Route) -> Servers | None:

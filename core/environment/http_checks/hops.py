@@ -61,10 +61,10 @@ class Hops:
 
     def requests(self, patience: float) -> list[Request]:
         """The requests that try each hop."""
-        visits = [self.route.request(self.entrance.address, patience)] * _TRIES if self.route.is_http else []
+        tries = [self.route.request(self.entrance.address, patience)] * _TRIES if self.route.is_http else []
         pages = (_page(self.route, backend, patience) for backend in self.backends[:_MAX_BACKENDS])
         knocks = map(_knock, (*self.controllers[:_MAX_BACKENDS], *self.backends[:_MAX_BACKENDS]))
-        return [self.knock, *visits, *knocks, *filter(None, pages)]
+        return [self.knock, *tries, *knocks, *filter(None, pages)]
 
 
 def _knock(backend: Backend) -> Request:
@@ -94,7 +94,7 @@ class HopAnswers:
     def is_served(self) -> bool:
         """Whether at least some visitors are served."""
         if self.hops.route.is_http:
-            return len(self._failures()) < len(self.visits())
+            return len(self._failures()) < len(self.entrance_answers())
         if self.hops.route.container is not None:
             return self._knocked(self.hops.knock).served and not self._unreached(self.hops.backends)
         known = {(backend.address, backend.port): backend for backend in self.hops.next_hop}
@@ -108,7 +108,7 @@ class HopAnswers:
         hops = (self._in_circles, self._at_entrance, self._at_next_hop, self._at_application, self._at_controller)
         return next((text for hop in hops if (text := hop())), "") or self._unexplained()
 
-    def visits(self) -> Sequence[Answer]:
+    def entrance_answers(self) -> Sequence[Answer]:
         """The pages that came through the entrance."""
         route = self.hops.route
         return self.answers[route.request(self.hops.entrance.address, self.patience)] if route.is_http else ()
@@ -117,7 +117,7 @@ class HopAnswers:
         """The 404 of Go's server is the ingress controller's if the application itself answers otherwise."""
         has_page = any(answer.served and not answer.no_route for _, answer in self._pages())
         is_unrouted = self.hops.route.ingress and has_page
-        return [each for each in self.visits() if not each.served or (is_unrouted and each.no_route)]
+        return [each for each in self.entrance_answers() if not each.served or (is_unrouted and each.no_route)]
 
     def _knocked(self, request: Request) -> Answer:
         return self.answers.get(request, [Answer()])[0]
@@ -134,7 +134,7 @@ class HopAnswers:
         return [(backend, self.answers[page][0]) for backend, page in requests if page and page in self.answers]
 
     def _in_circles(self) -> str:
-        if not any(answer.error == LOOPS for answer in self.visits()):
+        if not any(answer.error == LOOPS for answer in self.entrance_answers()):
             return ""
         advice = "it gets plain HTTP, so turn its own redirect to HTTPS off" if self.hops.route.tls else "see its logs"
         return f"{self._noun} redirects to the very address that was asked for; {advice}"

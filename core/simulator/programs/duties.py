@@ -85,7 +85,7 @@ class _Watched(ThreadMachine):
     def disks(self, paths: Sequence[str]) -> list[Disk]:
         return [_disk(self._machine, tuple(paths))]
 
-    def visit(self, requests: Sequence[Request]) -> list[Answer]:
+    def probe(self, requests: Sequence[Request]) -> list[Answer]:
         return [self._on_loop(partial(answer_of, self._machine, request)) for request in requests]
 
     def is_alive(self, address: str) -> bool:

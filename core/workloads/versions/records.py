@@ -59,7 +59,7 @@ class Copy(msgspec.Struct, frozen=True):
     def stamp(self) -> str:
         return f"{self.time:.6f}"
 
-    def is_of(self, images: Mapping[str, str]) -> bool:
+    def written_by(self, images: Mapping[str, str]) -> bool:
         """Whether a version with these images has written the data, whatever its applications were called."""
         return same_images(self.images, images)
 
@@ -211,7 +211,7 @@ class VersionRecord:
     def offer_kept_copy(self) -> None:
         """Note that the current version runs on data that a later one has changed, if the copy is its own."""
         copy, current = self.kept_copy, self.current
-        if copy and current and copy.is_of(current.images):
+        if copy and current and copy.written_by(current.images):
             self.set_kept_copy(msgspec.structs.replace(copy, offered_with=current.number))
 
     @property

@@ -178,7 +178,7 @@ class Replacement:
         if trial is None:
             # What a version that does not work has made of its data is worth less than an older copy of it.
             kept, old = self.record.kept_copy, await self._old_version()
-            is_suspect = not is_serving and kept is not None and old is not None and kept.is_of(old.images)
+            is_suspect = not is_serving and kept is not None and old is not None and kept.written_by(old.images)
             trial = Trial(version, is_serving or self.record.has_worked, is_suspect or bool(self.record.returns_to))
         self.record.set_trial(
             trial := trial if trial.version.digest == desired.digest else replace(trial, version=version)

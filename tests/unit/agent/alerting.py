@@ -126,7 +126,7 @@ class Plane:
     def disks(self, paths: Sequence[str]) -> list[Disk]:
         return [Disk(("/",), 40 * GIB, self.world.free(self.name), 100, 90)]
 
-    def visit(self, requests: Sequence[Request]) -> list[Answer]:
+    def probe(self, requests: Sequence[Request]) -> list[Answer]:
         return [self.world.answers.get(request.address, Answer(status=200)) for request in requests]
 
     def is_alive(self, address: str) -> bool:
