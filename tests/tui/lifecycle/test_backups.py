@@ -44,7 +44,7 @@ async def test_the_table_lists_and_verifies_what_belongs_to_the_environment(cons
     fake.backups.problems["alpha-1.db.gz"] = "not what etcd saved"
     async with console(SMALL, first=LAB) as driven:
         await run_command(driven, "backups")
-        assert not difference("backups-80x24", await see(driven, "snapshot  unverified", "48.0 MB", "v Verify"))
+        assert not difference("backups-80x24", await see(driven, "snapshot  unverified", "48 MB", "v Verify"))
         await driven.press("v")
         await answer(driven, "Verify lab.backup", "x")
         await see(driven, "lab.backup: the passphrase is wrong")
@@ -77,7 +77,7 @@ async def test_a_backup_is_rehearsed_and_a_snapshot_is_not(console: Open, fake: 
     fake.transfer.rehearsed = (failed,)
     async with console(SMALL, first=LAB) as driven:
         await run_command(driven, "backups")
-        await see(driven, "48.0 MB", "t Rehearse")
+        await see(driven, "48 MB", "t Rehearse")
         await driven.press("t")
         await answer(driven, "Rehearse lab.backup", *PASSPHRASE)
         await see(driven, "lab.backup has not passed", "alpha: db did not start", "PANIC: [torn]")
@@ -130,7 +130,7 @@ async def test_a_protected_restore_needs_its_losses_and_the_name(console: Open, 
     fake.restores.losses = (Loss("cluster", "alpha", "all changes since noon"),)
     async with console(SMALL, first=LAB) as driven:
         await run_command(driven, "backups")
-        await see(driven, "48.0 MB")
+        await see(driven, "48 MB")
         await driven.press("R")
         await answer(driven, "Restore lab.backup", *PASSPHRASE, "down", "space", "down", "space")
         await answer(driven, "Lost for good in lab", *"alpha")
@@ -163,7 +163,7 @@ async def test_one_volume_is_restored_or_unpacked(console: Open, fake: FakeBacke
     volume = (*PASSPHRASE, "down", "down", "down")
     async with console(SMALL, first=LAB) as driven:
         await run_command(driven, "backups")
-        await see(driven, "48.0 MB")
+        await see(driven, "48 MB")
         await driven.press("R")
         await answer(driven, "That volume goes to", *volume, *"x")
         await see(driven, "its volumes: alpha/default/ledger")
@@ -171,7 +171,7 @@ async def test_one_volume_is_restored_or_unpacked(console: Open, fake: FakeBacke
         await answer(driven, "Only this volume", *volume, *"ledger", "down", *"./out")
         await see(driven, "ledger is in out")
         await run_command(driven, "backups")
-        await see(driven, "48.0 MB")
+        await see(driven, "48 MB")
         await driven.press("R")
         await answer(driven, "Only this volume", *volume, *"ledger", "down", *"lab/db")
         await answer(driven, "pod default/db", *"lab")
@@ -185,7 +185,7 @@ async def test_a_restore_that_cannot_begin_says_why_in_the_table(console: Open, 
     fake.failures["order"] = Refusal("kube-1 does not answer")
     async with console(SMALL, first=LAB) as driven:
         await run_command(driven, "backups")
-        await see(driven, "48.0 MB")
+        await see(driven, "48 MB")
         await driven.press("down", "R")
         await answer(driven, "Restore alpha-1.db.gz")
         await answer(driven, "Restore lab?", *"lab")
@@ -197,7 +197,7 @@ async def test_read_only_refuses_restores_and_the_trash(console: Open, fake: Fak
     fake.trash.listed = [TrashListing("lab-beta-1", "lab", "beta", "removed", NOON, NOON, ())]
     async with console(first=LAB) as driven:
         for command, row, key in (
-            ("backups", "48.0 MB", "R"),
+            ("backups", "48 MB", "R"),
             ("trash", "lab/beta", "R"),
             ("trash", "lab/beta", "delete"),
         ):
