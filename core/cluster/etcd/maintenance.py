@@ -6,6 +6,7 @@ import json
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from core.agent.common.quantities import size_text
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.etcd import etcdctl, list_members
 from core.machines.ssh.connection import Connection
@@ -101,11 +102,11 @@ async def defragment_etcd(context: ClusterContext) -> str:
 
 
 def _describe_result(before: Sequence[Database], after: Sequence[Database], rewritten: int) -> str:
-    size = max(database.size for database in after) / 1e6
+    size = size_text(max(database.size for database in after))
     if not rewritten:
-        return f"etcd's databases: {size:.1f} MB, nothing to reclaim"
-    freed = (sum(old.size for old in before) - sum(new.size for new in after)) / 1e6
-    return f"etcd's databases: {size:.1f} MB; {rewritten} rewritten, {freed:.1f} MB reclaimed"
+        return f"etcd's databases: {size}, nothing to reclaim"
+    freed = sum(old.size for old in before) - sum(new.size for new in after)
+    return f"etcd's databases: {size}; {rewritten} rewritten, {size_text(freed)} reclaimed"
 
 
 async def _compact(voter: Connection) -> None:

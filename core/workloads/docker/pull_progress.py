@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from core.agent.common.quantities import size_text
+
 _DONE = ("Pull complete", "Already exists")
 _STEPS = 5
 """The number of progress lines in a report."""
@@ -44,5 +46,5 @@ class PullProgress:
         if step <= self._reported:
             return None
         self._reported = step
-        amount = f", {current // _MEGABYTE} of {total // _MEGABYTE} MB" if total >= _MEGABYTE else ""
+        amount = f", {size_text(current)} of {size_text(total)}" if total >= _MEGABYTE else ""
         return f"{self._image}: {len(self._done)} of {len(self._layers)} layers pulled{amount}"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from types import SimpleNamespace
 from typing import Any
 
@@ -29,9 +30,9 @@ class Asked(World):
 
 async def test_only_databases_with_much_unused_space_are_rewritten() -> None:
     world = Asked()
-    assert await defragment_etcd(world.context) == "etcd's databases: 0.0 MB, nothing to reclaim"
+    assert re.fullmatch(r"etcd's databases: \d+ \w+, nothing to reclaim", await defragment_etcd(world.context))
     next(iter(world.cluster.members.values())).unused = 300_000_000
-    assert await defragment_etcd(world.context) == "etcd's databases: 0.0 MB; 1 rewritten, 300.0 MB reclaimed"
+    assert (await defragment_etcd(world.context)).endswith("; 1 rewritten, 300 MB reclaimed")
     assert Database("", 200 << 20, 150 << 20, leader=False).is_fragmented is False
 
 

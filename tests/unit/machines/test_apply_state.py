@@ -105,7 +105,7 @@ async def test_programs_are_copied_from_a_mounted_cache(
     desired_state = DesiredState(binaries=(Binary(f"{tmp_path}/bin/kubelet", "kubelet", "1"),))
     await apply_state(machine, desired_state, await gather(machine, desired_state), artifacts, lines)
     assert (tmp_path / "bin/kubelet").read_bytes() == program("kubelet")
-    assert lines.texts[-1] == f"m1: copied {tmp_path}/bin/kubelet (0 MB)"
+    assert lines.texts[-1] == f"m1: copied {tmp_path}/bin/kubelet (200 bytes)"
 
 
 async def test_copied_programs_and_started_units_are_progress(

@@ -175,7 +175,7 @@ async def test_a_corrupt_compressed_copy_is_made_again(site: Site) -> None:
 async def test_a_cache_that_cannot_be_written_only_costs_the_compression(site: Site) -> None:
     (site.folder / "compressed").touch()
     await site.install("m1")
-    assert site.count("(6 MB on the line)") == 1
+    assert site.count("(5.9 MB on the line)") == 1
 
 
 async def test_a_program_that_has_changed_in_the_cache_is_refused(site: Site) -> None:
@@ -236,7 +236,7 @@ def test_a_long_transfer_reports_its_amount_and_rate_every_ten_seconds(site: Sit
         for _ in range(24):
             now += 1
             meter.add(1_250_000)
-    assert site.lines == [f"m1: uploading kubelet: {done} of 30 MB at 10.0 Mbit/s; more" for done in (12, 25)]
+    assert site.lines == [f"m1: uploading kubelet: {done} MB of 30 MB at 10.0 Mbit/s; more" for done in (12.5, 25)]
 
 
 @pytest.mark.skipif(not shutil.which("sudo"), reason="needs Debian's sudo")

@@ -23,7 +23,7 @@ def test_a_pull_is_reported_in_a_few_lines() -> None:
         layer("b", "Already exists"), *steps, layer("a", "Download complete"), layer("a", "Pull complete")
     )
     assert len(lines) <= 5
-    assert lines[-1] == "nginx:1.29: 2 of 2 layers pulled, 100 of 100 MB"
+    assert lines[-1] == "nginx:1.29: 2 of 2 layers pulled, 100 MB of 100 MB"
 
 
 def test_an_image_with_existing_layers_is_reported_once() -> None:
