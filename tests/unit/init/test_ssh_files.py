@@ -69,18 +69,18 @@ WITH_AGENT = {
     "only the public half is there": KEYLESS + "IdentitiesOnly yes\nIdentityFile {ssh}/half\n",
 }
 
-DOOR = (
-    "Host door\nHostName 127.0.0.1\nPort {door}\n"
-    "Host *\nIdentityFile {ssh}/door\nUserKnownHostsFile {ssh}/known_hosts\n"
+JUMP_HOST = (
+    "Host jump_host\nHostName 127.0.0.1\nPort {jump_host}\n"
+    "Host *\nIdentityFile {ssh}/jump_host\nUserKnownHostsFile {ssh}/known_hosts\n"
 )
-TUNNEL = '#!/bin/sh\necho "a message" >&2\nexec ssh -F {ssh}/config -W "$1:$2" door\n'
+TUNNEL = '#!/bin/sh\necho "a message" >&2\nexec ssh -F {ssh}/config -W "$1:$2" jump_host\n'
 WAYS = {
     "a script below ~": "ProxyCommand ~/.ssh/tunnel %h %p",
     "a script below $HOME": "ProxyCommand $HOME/.ssh/tunnel %h %p",
-    "a URL": "ProxyJump ssh://root@127.0.0.1:{door}",
-    "an IPv6 address": "ProxyJump root@[::1]:{door}",
-    "a name": "ProxyJump door",
-    "two hosts": "ProxyJump door,127.0.0.1:{door}",
+    "a URL": "ProxyJump ssh://root@127.0.0.1:{jump_host}",
+    "an IPv6 address": "ProxyJump root@[::1]:{jump_host}",
+    "a name": "ProxyJump jump_host",
+    "two hosts": "ProxyJump jump_host,127.0.0.1:{jump_host}",
 }
 
 WHERE = "echo ${SUDO_USER:-$(id -un)}"
@@ -151,9 +151,9 @@ async def test_the_way_leads_through_a_jump_host(new_sshd: SshdMaker, dot_ssh: P
     sshd, jump_host = new_sshd(), new_sshd()
     if "::1" in WAYS[case]:
         listen_on_ipv6(jump_host)
-    shutil.copy(jump_host.folder / "login", dot_ssh / "door")
-    known = f"{KNOWN}[127.0.0.1]:{{door}},[::1]:{{door}} {key_of(jump_host)} B\xc3\xbcro\n"
-    files = {"config": f"{ENTRY}{WAYS[case]}\n{DOOR}", "known_hosts": known, "tunnel": TUNNEL}
+    shutil.copy(jump_host.folder / "login", dot_ssh / "jump_host")
+    known = f"{KNOWN}[127.0.0.1]:{{jump_host}},[::1]:{{jump_host}} {key_of(jump_host)} B\xc3\xbcro\n"
+    files = {"config": f"{ENTRY}{WAYS[case]}\n{JUMP_HOST}", "known_hosts": known, "tunnel": TUNNEL}
     write(dot_ssh, sshd, files, jump_host=jump_host.port)
     (dot_ssh / "tunnel").chmod(0o700)
     assert await user_of_both(dot_ssh) == "root"
