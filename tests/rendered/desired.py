@@ -14,7 +14,7 @@ from typing import Any
 from unittest.mock import patch
 
 from core.cluster.context import ClusterContext
-from core.cluster.daemons.acme import agent_state
+from core.cluster.daemons.acme import service_state
 from core.cluster.daemons.addons import ADDONS, addon_objects
 from core.cluster.daemons.docker_engine import cgroup_parent
 from core.cluster.daemons.etcd import etcd_state, initial_file, peer_url
@@ -132,7 +132,7 @@ def _add_cluster(desired: Desired, context: EnvironmentContext, cluster: Cluster
         _add_firewall(desired, context, cluster)
     if blueprint.cluster.has_duties:
         for node in blueprint.layout.control_planes:
-            desired.states[node.name].append(agent_state(blueprint, node, context.name))
+            desired.states[node.name].append(service_state(blueprint, node, context.name))
     desired.versions |= blueprint.versions
     desired.certificates += cluster_leaves()
     desired.certificates += [leaf for node in blueprint.layout.nodes for leaf in node_leaves(blueprint, node)]

@@ -56,7 +56,7 @@ def account_name(acme: Acme) -> str:
     return hashlib.sha256(f"{acme.directory} {acme.email} {key_id}".encode()).hexdigest()[:16]
 
 
-def agent_state(blueprint: Blueprint, node: Node, environment: str) -> DesiredState:
+def service_state(blueprint: Blueprint, node: Node, environment: str) -> DesiredState:
     """The desired state of the agent on a control plane.
 
     It runs without privileges, and resolves names as pods do.

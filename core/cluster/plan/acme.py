@@ -12,7 +12,7 @@ from core.agent.certificates.records import merged
 from core.agent.certificates.settings import NAME
 from core.cluster.acme_records import cluster_records, copy_to_cluster, home_records
 from core.cluster.context import ClusterContext, single_change
-from core.cluster.daemons.acme import WITHOUT_AGENT, acme_objects, agent_state, alerts_objects, gateway_addresses
+from core.cluster.daemons.acme import WITHOUT_AGENT, acme_objects, alerts_objects, gateway_addresses, service_state
 from core.cluster.daemons.system_objects import Manifest, is_managed
 from core.cluster.objects import get_live, object_changes, object_name
 from core.cluster.spec.layout import Node
@@ -39,7 +39,7 @@ def acme_steps(context: ClusterContext, hosts: Sequence[str]) -> list[Step]:
 
 
 def _agent_step(context: ClusterContext, node: Node) -> Step:
-    state = partial(agent_state, context.blueprint, node, context.environment)
+    state = partial(service_state, context.blueprint, node, context.environment)
     return context.state_step(Phase.ACME_AGENT, f"{_AGENT} on {node.name}", node, state, deadline=600)
 
 

@@ -23,11 +23,11 @@ _WITHOUT = replace(stopped_units(_UNIT), absent=(_FORMER_MODULES, _SETTINGS, FOL
 def agent_steps(host: HostContext) -> list[Step]:
     """No step for a host that never had `alerts`."""
     if alerts := host.host.alerts:
-        return [installation(host, Phase.ALERTS_AGENT, "agent for alerts", lambda: agent_state(host, alerts))]
+        return [installation(host, Phase.ALERTS_AGENT, "agent for alerts", lambda: service_state(host, alerts))]
     return removal(host, Phase.ALERTS_AGENT, "agent for alerts", _WITHOUT)
 
 
-def agent_state(host: HostContext, alerts: Alerts) -> DesiredState:
+def service_state(host: HostContext, alerts: Alerts) -> DesiredState:
     settings = alerts_file(_SETTINGS, alerts, (host.environment, host.component, host.node.name), {})
     proxy = proxy_settings(host.host.http_proxy, host.host.no_proxy)
     files = (settings, unit_file(_UNIT, credentials=[settings], proxy=proxy, **service("duties")))

@@ -29,12 +29,12 @@ def job_steps(host: HostContext) -> list[Step]:
     """No step for a host that never had jobs."""
     if has_jobs(host.host):
         scheduled = (each for each in host.host.applications if any(job.schedule for job in each.jobs))
-        installing = installation(host, Phase.JOBS_AGENT, "service for jobs", lambda: agent_state(host.host))
+        installing = installation(host, Phase.JOBS_AGENT, "service for jobs", lambda: service_state(host.host))
         return [installing, *(_schedules(host, application) for application in scheduled)]
     return removal(host, Phase.JOBS_AGENT, "service for jobs", _WITHOUT)
 
 
-def agent_state(host: DockerStandaloneHost) -> DesiredState:
+def service_state(host: DockerStandaloneHost) -> DesiredState:
     """The service, and the names of the schedules that count; each has a file once its version is ready."""
     unit = unit_file(UNIT, **service("jobs"))
     names = [f"{each.name}.{job.name}" for each in host.applications for job in each.jobs if job.schedule]
