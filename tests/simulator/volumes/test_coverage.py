@@ -97,7 +97,7 @@ def test_a_backup_has_the_volumes_unless_they_are_declined(site: Operated, shelf
         Path(row["file"]).name: (row["volumes"], row["omitted"], row["format"])
         for row in site.json("backups", str(shelf))
     }
-    assert listed == {"state": (0, [LEDGER], 2), "whole": (1, [], 2), "declined": (0, [LEDGER], 2)}
+    assert listed == {"state": (0, [LEDGER], 3), "whole": (1, [], 3), "declined": (0, [LEDGER], 3)}
     refusal = site.run("restore", str(shelf), "--yes", status=4)
     assert f"the newest complete backup that can be restored is {shelf / 'whole'}" in refusal
 
