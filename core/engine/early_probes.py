@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Sequence
 
 from core.engine.step import Change, Graph, Step
+from core.support.shared_requests import ignore_error
 
 EarlyProbe = asyncio.Task[Sequence[Change] | None]
 
@@ -21,7 +22,7 @@ class EarlyProbes:
         self._differing: set[str] = set()
         self._probes: dict[str, EarlyProbe] = {step.id: asyncio.create_task(self._probe(step)) for step in graph.steps}
         for probe in self._probes.values():
-            probe.add_done_callback(_ignore_error)
+            probe.add_done_callback(ignore_error)
 
     def probe_of(self, step: Step) -> EarlyProbe:
         """The step's early probe; its result is None if it was skipped."""
@@ -45,9 +46,3 @@ class EarlyProbes:
         if changes:
             self._differing.add(step.id)
         return changes
-
-
-def _ignore_error(probe: EarlyProbe) -> None:
-    """Ignore the error of a probe whose result is not used."""
-    if not probe.cancelled():
-        probe.exception()

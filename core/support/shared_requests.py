@@ -26,7 +26,7 @@ class BatchedRequests(Generic[Question, Answer]):
         if self._next is None:
             self._next = _Request()
             self._next.task = asyncio.create_task(self._send_after(self._next, self._running))
-            self._next.task.add_done_callback(_ignore_error)
+            self._next.task.add_done_callback(ignore_error)
         request = self._next
         request.questions.append(question)
         try:
@@ -70,7 +70,7 @@ class SharedRequest(Generic[Answer]):
         return await self._batches.answer(None)
 
 
-def _ignore_error(task: asyncio.Task[Answer]) -> None:
+def ignore_error(task: asyncio.Task[Answer]) -> None:
     """Ignore the error of a request that nobody waits for."""
     if not task.cancelled():
         task.exception()

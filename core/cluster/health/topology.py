@@ -17,6 +17,7 @@ from core.cluster.volumes.scheduling import Pod
 from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
 from core.kube.rows.common import Condition, Metadata, Part
+from core.kube.rows.pods import ClaimVolume
 from core.kube.rows.status_text import is_true
 from core.support.errors import Unknown
 
@@ -29,14 +30,6 @@ The rest of kube-system can be down for a while without a client noticing.
 _SHARED_ACCESS = frozenset({"ReadWriteMany", "ReadOnlyMany"})
 
 
-class _Claim(Part, frozen=True):
-    claim_name: str = ""
-
-
-class _Volume(Part, frozen=True):
-    persistent_volume_claim: _Claim | None = None
-
-
 class _Container(Part, frozen=True):
     resources: Object | None = None
     restart_policy: str = ""
@@ -44,7 +37,7 @@ class _Container(Part, frozen=True):
 
 class _Spec(Part, frozen=True):
     node_name: str = ""
-    volumes: tuple[_Volume, ...] = ()
+    volumes: tuple[ClaimVolume, ...] = ()
     containers: tuple[_Container, ...] = ()
     init_containers: tuple[_Container, ...] = ()
     node_selector: Object | None = None

@@ -8,6 +8,7 @@ import msgspec
 
 from core.kube import rows
 from core.kube.rows import ObjectReference, Part
+from core.kube.rows.pods import ClaimSource
 
 
 class FullMetadata(rows.Metadata, frozen=True):
@@ -96,12 +97,6 @@ class FullContainerStatus(rows.ContainerStatus, frozen=True):
     def ended(self) -> FullTerminated | None:
         """How the container ended last, None if it never did."""
         return self.state.terminated or self.last_state.terminated
-
-
-class ClaimSource(Part, frozen=True):
-    """The claim of a volume."""
-
-    claim_name: str = ""
 
 
 class ConfigMapSource(Part, frozen=True):

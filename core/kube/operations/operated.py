@@ -14,23 +14,14 @@ from core.kube.client.api import Cluster
 from core.kube.objects.pod_progress import watching_pods
 from core.kube.operations.availability import UNPLACED_SECONDS, IncompleteWorkloads, is_serving
 from core.kube.rows import PodRow, PodSpec
-from core.kube.rows.common import Part
-from core.kube.rows.pods import Volume
+from core.kube.rows.pods import ClaimVolume
 from core.support.backoff import Backoff
 from core.support.deadlines import counting_down
 
 
-class _Claim(Part, frozen=True):
-    claim_name: str = ""
-
-
-class _Volume(Volume, frozen=True):
-    persistent_volume_claim: _Claim | None = None
-
-
 class _Spec(PodSpec, frozen=True):
     restart_policy: str = "Always"
-    volumes: tuple[_Volume, ...] = ()
+    volumes: tuple[ClaimVolume, ...] = ()
 
 
 class Instance(PodRow, frozen=True):

@@ -77,6 +77,14 @@ class Volume(Part, frozen=True):
     empty_dir: dict[str, object] | None = None
 
 
+class ClaimSource(Part, frozen=True):
+    claim_name: str = ""
+
+
+class ClaimVolume(Volume, frozen=True):
+    persistent_volume_claim: ClaimSource | None = None
+
+
 class PodSpec(Part, frozen=True):
     """The specification of a pod; its own `resources` replace the sums of its containers."""
 

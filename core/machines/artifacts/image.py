@@ -6,7 +6,6 @@ image-index.md and manifest.md. Nothing but the tag's manifest is taken on trust
 
 from __future__ import annotations
 
-import hashlib
 import shutil
 from pathlib import Path
 
@@ -14,6 +13,7 @@ import msgspec
 
 from core.machines.artifacts.download import Downloads
 from core.machines.artifacts.table import Release
+from core.model.attachments.content import digest_of
 from core.model.images.oci import ImageManifest, Platform
 from core.support.decodable import decodable
 from core.support.errors import Refusal
@@ -58,16 +58,12 @@ async def configuration(downloads: Downloads, url: str) -> tuple[str, bytes]:
     if manifest.config is None:
         raise Refusal(f"{url} lists no image for Linux")
     blob = manifest.config.digest
-    return _digest_of(content), await _verified(downloads, f"{repository}/blobs/{blob}", blob)
-
-
-def _digest_of(content: bytes) -> str:
-    return f"sha256:{hashlib.sha256(content).hexdigest()}"
+    return digest_of(content), await _verified(downloads, f"{repository}/blobs/{blob}", blob)
 
 
 async def _verified(downloads: Downloads, url: str, digest: str) -> bytes:
     content = await downloads.content(url, accept=", ".join(_MEDIA_TYPES))
-    actual = _digest_of(content)
+    actual = digest_of(content)
     if digest not in ("", actual):
         raise Refusal(f"{url}: sha256 mismatch: expected {digest}, found {actual}")
     return content

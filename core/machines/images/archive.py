@@ -7,7 +7,6 @@ pkg/rootfs/apply.go, and `Load` in moby's image/tarexport/load.go.
 
 from __future__ import annotations
 
-import hashlib
 import json
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
@@ -15,6 +14,7 @@ from functools import partial
 from itertools import accumulate
 from typing import Any, Protocol
 
+from core.model.attachments.content import digest_of
 from core.store.images.layers import Layer
 from core.support.tar import tarfile
 
@@ -68,11 +68,11 @@ class ImageArchive:
         manifest = _document("manifest", config=_descriptor("config", config), layers=layers)
         named = _descriptor("manifest", manifest) | {"annotations": {"io.containerd.image.name": self.name}}
         members = [_member(layer.digest) for layer in self.layers]
-        saved = {"Config": _member(_digest(config)), "RepoTags": [self.name], "Layers": members}
+        saved = {"Config": _member(digest_of(config)), "RepoTags": [self.name], "Layers": members}
         yield "oci-layout", b'{"imageLayoutVersion": "1.0.0"}'
         yield "index.json", _document("index", manifests=[named])
         yield "manifest.json", json.dumps([saved]).encode()
-        yield from ((_member(_digest(blob)), blob) for blob in (manifest, config))
+        yield from ((_member(digest_of(blob)), blob) for blob in (manifest, config))
 
 
 class ImageStore(Protocol):
@@ -93,7 +93,7 @@ class ImageStore(Protocol):
 
 def chain_ids(layers: Sequence[str]) -> list[str]:
     """For each layer, the id of it together with all below (OCI image specification, config.md, "Layer ChainID")."""
-    return list(accumulate(layers, lambda below, layer: _digest(f"{below} {layer}".encode())))
+    return list(accumulate(layers, lambda below, layer: digest_of(f"{below} {layer}".encode())))
 
 
 def _document(kind: str, **fields: Any) -> bytes:
@@ -101,11 +101,7 @@ def _document(kind: str, **fields: Any) -> bytes:
 
 
 def _descriptor(kind: str, blob: bytes) -> dict[str, Any]:
-    return {"mediaType": f"{_OCI}.{kind}.v1+json", "digest": _digest(blob), "size": len(blob)}
-
-
-def _digest(blob: bytes) -> str:
-    return f"sha256:{hashlib.sha256(blob).hexdigest()}"
+    return {"mediaType": f"{_OCI}.{kind}.v1+json", "digest": digest_of(blob), "size": len(blob)}
 
 
 def _member(digest: str) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 
-from core.simulator.kubernetes.unstructured import Object
+from core.simulator.kubernetes.unstructured import Object, annotations_of
 
 RESOURCE = "ingresses.networking.k8s.io"
 CONTROLLER = ("kube-system", "gondolier-ingress")
@@ -38,10 +38,6 @@ class Rule:
         if by_elements or is_for_nginx(self.ingress):
             return f"{path}/".startswith(f"{self.prefix.rstrip('/')}/")
         return path.startswith(self.prefix)
-
-
-def annotations_of(ingress: Object) -> dict[str, str]:
-    return ingress["metadata"].get("annotations") or {}
 
 
 def is_for_nginx(ingress: Object) -> bool:

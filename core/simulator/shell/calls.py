@@ -10,19 +10,11 @@ from dataclasses import dataclass, field
 from functools import cache
 from typing import TYPE_CHECKING, Protocol, TypeVar
 
+from core.simulator.ports import Reader
+
 if TYPE_CHECKING:
     from core.simulator.machine.machine import Machine
     from core.simulator.world import World
-
-
-class Input(Protocol):
-    """A command's standard input."""
-
-    async def read(self, n: int = -1) -> bytes: ...
-
-    async def readline(self) -> bytes: ...
-
-    async def readexactly(self, n: int) -> bytes: ...
 
 
 class Output(Protocol):
@@ -60,7 +52,7 @@ class DiscardedOutput:
         """Returns at once."""
 
 
-def input_from(data: bytes) -> Input:
+def input_from(data: bytes) -> Reader:
     """An input with this content."""
     reader = asyncio.StreamReader()
     reader.feed_data(data)
@@ -68,7 +60,7 @@ def input_from(data: bytes) -> Input:
     return reader
 
 
-async def read_lines(stdin: Input) -> list[str]:
+async def read_lines(stdin: Reader) -> list[str]:
     """All complete lines of an input, as `while read` sees them; an unfinished last line is dropped."""
     return (await stdin.read()).decode(errors="replace").split("\n")[:-1]
 
@@ -79,7 +71,7 @@ class Call:
 
     machine: Machine
     argv: tuple[str, ...]
-    stdin: Input
+    stdin: Reader
     stdout: Output
     stderr: Output
     environ: Mapping[str, str] = field(default_factory=dict)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
+from typing import TypeVar
 
 from core.api.home.choices import MIN_DISK, Flavor, Image, Quota
 from core.providers.base import MachineSpec, Obstacle
@@ -12,6 +13,8 @@ from core.providers.openstack.preflight.quotas import GROUP_MEMBERS
 from core.providers.openstack.preflight.reusable import ReusableResources
 
 _UNKNOWN = "nothing"
+
+Offer = TypeVar("Offer", Flavor, Image)
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,9 +46,7 @@ def demand(
     volume: int | None,
 ) -> Demand:
     """What these machines need in addition to `reusable` resources; `infrastructure` counts what is missing of it."""
-    chosen = [
-        flavor for flavor in (_find_flavor(flavors, _option(spec, "flavor")) for spec in specs) if flavor is not None
-    ]
+    chosen = [flavor for flavor in (_find(flavors, _option(spec, "flavor")) for spec in specs) if flavor is not None]
     members = Counter(spec.component for spec in specs)
     amounts = {
         "servers": len(specs),
@@ -79,7 +80,7 @@ def obstacles(
 
 def _flavor_obstacles(specs: Sequence[MachineSpec], capacity: CloudCapacity, volume: int | None) -> Iterable[Obstacle]:
     for name in _values(specs, "flavor"):
-        flavor = _find_flavor(capacity.flavors, name)
+        flavor = _find(capacity.flavors, name)
         if flavor is None:
             available = (
                 ", ".join(candidate.name for candidate in capacity.flavors if not candidate.shortfall(volume))
@@ -97,7 +98,7 @@ def _image_obstacles(specs: Sequence[MachineSpec], capacity: CloudCapacity, volu
     pairs = dict.fromkeys((_option(spec, "image"), _option(spec, "flavor")) for spec in specs)
     missing: set[str] = set()
     for image_name, flavor_name in pairs:
-        image, flavor = _find_image(capacity.images, image_name), _find_flavor(capacity.flavors, flavor_name)
+        image, flavor = _find(capacity.images, image_name), _find(capacity.flavors, flavor_name)
         if image is None and image_name not in missing:
             missing.add(image_name)
             available = ", ".join(sorted({candidate.name for candidate in capacity.images})) or "none"
@@ -147,9 +148,5 @@ def _option(spec: MachineSpec, name: str) -> str:
     return dict(spec.options).get(name, "")
 
 
-def _find_flavor(flavors: Sequence[Flavor], name: str) -> Flavor | None:
-    return next((flavor for flavor in flavors if name in (flavor.name, flavor.id)), None)
-
-
-def _find_image(images: Sequence[Image], name: str) -> Image | None:
-    return next((image for image in images if name in (image.name, image.id)), None)
+def _find(offers: Sequence[Offer], name: str) -> Offer | None:
+    return next((offer for offer in offers if name in (offer.name, offer.id)), None)
