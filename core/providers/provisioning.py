@@ -36,7 +36,7 @@ _BOOT_TIMEOUT = 240
 _NUMBERS = re.compile(r"\S*\d\S*|[ \t*]+")
 """What differs between two showings of a line: words with a digit, and the spaces and stars of systemd's spinner."""
 
-MIN_FREE_SPACE = 2 * 10**9
+MIN_FREE_SPACE = 2 * 1024**3
 """Bytes that must be free on a machine's root file system."""
 
 
@@ -137,5 +137,5 @@ def check_host(name: str, facts: HostFacts, now: float) -> None:
         raise Refusal(f"the clock differs from ours by {skew:.0f} s", where=name, fix="set up NTP on the machine")
     if facts.free_root < MIN_FREE_SPACE:
         raise Refusal(
-            f"only {size_text(facts.free_root)} are free on /", where=name, fix="free some space: 2 GB are needed"
+            f"only {size_text(facts.free_root)} are free on /", where=name, fix="free some space: 2.15 GB are needed"
         )

@@ -102,7 +102,7 @@ async def test_without_room_the_plan_warns(lab: Applications) -> None:
         (warning,) = (text for step in await lab.plan() for text in step["advice"] if "no copy" in text)
     finally:
         await lab.clear()
-    assert "no copy of volume ledger" in warning and "of free space" in warning
+    assert "no copy of volume ledger" in warning and "2.1 GB of free space" in warning
 
 
 async def test_a_claim_can_do_without_a_copy(lab: Applications) -> None:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from types import SimpleNamespace
 from typing import Any
 
@@ -30,9 +29,9 @@ class Asked(World):
 
 async def test_only_databases_with_much_unused_space_are_rewritten() -> None:
     world = Asked()
-    assert re.fullmatch(r"etcd's databases: \d+ \w+, nothing to reclaim", await defragment_etcd(world.context))
+    assert await defragment_etcd(world.context) == "etcd's databases: 20 kB, nothing to reclaim"
     next(iter(world.cluster.members.values())).unused = 300_000_000
-    assert (await defragment_etcd(world.context)).endswith("; 1 rewritten, 300 MB reclaimed")
+    assert await defragment_etcd(world.context) == "etcd's databases: 20 kB; 1 rewritten, 300 MB reclaimed"
     assert Database("", 200 << 20, 150 << 20, leader=False).is_fragmented is False
 
 

@@ -116,7 +116,7 @@ async def test_a_move_without_space_is_refused_before_the_drain(lab: Application
     await acted(lab, "alpha", "scale-workers-up")
     other = next(name for name in await lab.machines() if name in ("kube-2", "kube-4"))
     await lab.inject("disk-full", other)
-    with pytest.raises(Refusal, match=rf"cannot move: [\d.]+ \w+ must be free, but {other} has \d+ bytes"):
+    with pytest.raises(Refusal, match=rf"cannot move: [\d.]+ \w+ must be free, but {other} has 0 bytes"):
         await lab.act("alpha/kube-3", "remove-node")
     await lab.clear()
     assert await lab.plan() == []

@@ -50,7 +50,7 @@ def test_every_event_survives_json(event: Event) -> None:
     line = encode(event)
     assert b"\n" not in line
     assert decode(line) == event
-    assert msgspec.json.decode(line)["event"] == event.__struct_config__.tag
+    assert msgspec.json.decode(line)["event"] == type(event).__name__.replace("DowntimeMeasured", "CostsMeasured")
 
 
 @pytest.mark.parametrize("line", [b"", b"{}", b'{"event": "Unknown", "time": 1}', b'{"event": "StepStarted"}', b"\xff"])

@@ -29,7 +29,7 @@ def test_a_machine_that_can_be_used_passes() -> None:
         ({"arch": "riscv64"}, "architecture riscv64 is not supported"),
         ({"clock": NOW + 90}, "the clock differs from ours by 90 s"),
         ({"clock": NOW - 90}, "the clock differs from ours by -90 s"),
-        ({"free_root": MIN_FREE_SPACE - 10**8}, "only 1.9 GB are free on /"),
+        ({"free_root": MIN_FREE_SPACE - 1}, "only 2.1 GB are free on /"),
     ],
 )
 def test_a_machine_that_cannot_be_used_is_refused(changes: dict[str, Any], reason: str) -> None:

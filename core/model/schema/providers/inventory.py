@@ -43,10 +43,10 @@ class InventoryMachine(SshLogin, _Named):
     jump: Line | None = Field(None, description="the name of another machine of the inventory")
     """The jump host through which SSH reaches this machine. Example: `rack-1`."""
     node_address: Address | None = None
-    """Its [address in the cluster](#addresses), at which the other machines reach it. Default: `address`. Example:
+    """Its IPv4 [address in the cluster](#addresses), at which the other machines reach it. Default: `address`. Example:
     `10.0.0.11`."""
     wireguard_address: Address | None = None
-    """Where the other machines reach its WireGuard, if it is [behind
+    """The IPv4 address of its WireGuard, if it is [behind
     NAT](../../guides/wireguard.md#machines-behind-nat). Default: the node address. Example: `203.0.113.7`."""
 
     @property
